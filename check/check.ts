@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
+import { kitOfCluster } from '../testkit/cluster/running.ts'
 import { type ClusterOptions, checkOptions } from '../testkit/cluster/start-options.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import { environmentOf } from '../testkit/environment/environment.ts'
@@ -14,6 +15,7 @@ import { type CommandOption, programsOf } from './programs.ts'
 import { parseFault } from './search/plan.ts'
 import { findResult } from './search/result.ts'
 import { addressIn, checkVariableName, hidingPasswords } from './system/address.ts'
+import { explainingPeers, ignoredAddresses } from './system/peers.ts'
 import { openProxy } from './system/proxy.ts'
 
 const DEFAULT_START_TIME = '90s'
@@ -31,7 +33,21 @@ const usualVariables = [
   'BOOTSTRAP_SERVERS',
 ]
 
-const listOf = (given: string | readonly string[] = []): string[] => [...new Set([given].flat())]
+const listOf = (given: string | number | readonly (string | number)[] = []): string[] => [
+  ...new Set([given].flat().map(String)),
+]
+
+/** The ports of the brokers, the registry and the console. */
+function portsOf(cluster: Cluster): number[] {
+  const { image, registry } = kitOfCluster(cluster)
+  const brokers = [...(image()?.brokers().values() ?? [])]
+  return [
+    ...brokers.flatMap(({ endpoints }) => endpoints.map(({ port }) => port)),
+    ...[...(registry?.urls ?? []), cluster.consoleUrl].flatMap((url) =>
+      url ? Number(new URL(url).port) : [],
+    ),
+  ]
+}
 
 /** The cluster's clock jumps, and the application must not be blamed for records that expire. */
 function withoutRetention({ topics = {}, config, ...rest }: ClusterOptions): ClusterOptions {
@@ -104,6 +120,7 @@ export async function prepareCheck(given: CheckOptions) {
     setup,
     settings: settingsOf(all),
     addresses: new Map(proxied.map((name) => [name, addressIn(name, env)])),
+    isIgnored: await ignoredAddresses(listOf(all.ignoreAddress)),
     env,
     hide: hidingPasswords(proxied, env),
     folderOf: (option: CommandOption) =>
@@ -160,7 +177,10 @@ export async function runCheck(
       cwd: folderOf(option),
       hide,
     })
-    const result = await findResult(cluster, programsOf(given, around, proxies), settings)
+    const ownPorts = [...portsOf(cluster), ...proxies.map(({ ownPort }) => ownPort)]
+    const whyUncovered = explainingPeers({ ...prepared, ownPorts, proxies })
+    const programs = programsOf(given, around, { proxies, whyUncovered })
+    const result = await findResult(cluster, programs, settings)
     await hooks.onResult?.(result, cluster)
     return result
   } finally {

@@ -90,6 +90,13 @@ export const checkFields = () => ({
   ready: v.optional(either('a port, a URL or a command', name('command'), whole(1, 65_535))),
   /** Variables with the address of a database or a service, whose requests get faults too. */
   proxy: v.optional(oneOrList(name('variable'))),
+  /**
+   * Addresses whose connections need no faults, such as that of telemetry: a port, or a host with its port.
+   * @example 'localhost:4318'
+   */
+  ignoreAddress: v.optional(
+    oneOrList(either('a port or an address', name('address'), whole(1, 65_535))),
+  ),
   /** Further variables in which the application finds a broker. */
   brokersEnv: v.optional(oneOrList(name('variable'))),
   /** Ends the search at its first finding. */

@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import { errorMessage } from '../util/error-message.ts'
 import { UserError } from '../util/user-error.ts'
-import type { Programs, TcpProxy } from './model/ports.ts'
+import type { Programs } from './model/ports.ts'
 import type { CheckOptions } from './options.ts'
 import { nameOfCommand } from './system/process-table.ts'
 import {
@@ -70,7 +70,7 @@ function commandsOf({ command, programs = {} }: CheckOptions, around: Surroundin
 export function programsOf(
   given: CheckOptions,
   around: SurroundingsOf,
-  proxies: readonly TcpProxy[],
+  network: Pick<Programs, 'proxies' | 'whyUncovered'>,
 ): Programs {
   const { before, result, ready, signal } = given
   const call = async (option: CommandOption, work: string | (() => unknown)) =>
@@ -83,7 +83,7 @@ export function programsOf(
     name: first && !second ? first.name : 'the application',
     commands,
     hasSignals,
-    proxies,
+    ...network,
     before: before ? () => call('before', before) : undefined,
     result: result ? () => call('result', result).then(textOfResult) : undefined,
     drive: driveOf(given, around('drive')),

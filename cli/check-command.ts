@@ -37,6 +37,11 @@ export function addCheck(program: Command, running: (work: () => Promise<void>) 
       collect,
     )
     .option(
+      '--ignore-address <address>',
+      'a port or host:port whose connections need no faults, such as that of telemetry; repeatable',
+      collect,
+    )
+    .option(
       '--program <name=command>',
       'one of several programs of the application; repeatable',
       collect,

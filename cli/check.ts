@@ -11,7 +11,7 @@ import { printable } from '../util/printable.ts'
 import { UserError } from '../util/user-error.ts'
 import { shellWord } from './admin/names.ts'
 import { pairsOf } from './arguments/pairs.ts'
-import { findingText, planText, summaryText } from './check-report.ts'
+import { findingText, indentReason, planText, summaryText } from './check-report.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { printConsole } from './console-line.ts'
 import { reportFailure } from './failure.ts'
@@ -24,6 +24,7 @@ export type CheckArguments = ClusterArguments & {
   drive?: string
   ready?: string
   proxy?: string[]
+  ignoreAddress?: string[]
   program?: string[]
   brokersEnv?: string[]
   bail?: boolean
@@ -115,7 +116,11 @@ function printer(command: string[], { json }: CheckArguments, prepared: Prepared
         )
       } else if (progress.doing === 'learned') {
         say(printable(`without faults: ${progress.withoutFaults}`))
-        if (replay === undefined) say(planText(progress, timeMs))
+        if (progress.gap)
+          say(
+            `it cannot pass, because ${indentReason(progress.gap)}\nthe search still looks for findings`,
+          )
+        else if (replay === undefined) say(planText(progress, timeMs))
       } else {
         const { finding } = progress
         say(`\n${findingText(finding, lineToReplay(command, finding.replay, prepared))}`)
@@ -136,11 +141,11 @@ function prepare(
   signal: AbortSignal,
 ): Promise<PreparedCheck> {
   const { setup, expect, identity, ignore, before, result, replay } = given
-  const { drive, ready, proxy, program, brokersEnv, bail } = given
+  const { drive, ready, proxy, ignoreAddress, program, brokersEnv, bail } = given
   const usage = { option: '--program', form: "name=command, such as api='node api.js'" }
   return prepareCheck({
     ...{ setup, expect, identity, ignore, before, result, replay },
-    ...{ drive, ready, proxy, brokersEnv, bail, signal },
+    ...{ drive, ready, proxy, ignoreAddress, brokersEnv, bail, signal },
     command: command.length > 0 ? command : undefined,
     programs: program && Object.fromEntries(pairsOf(program, usage)),
     time: millisecondsIn('--time', given.time),

@@ -2,7 +2,7 @@
 
 import { ipaddr } from './libraries.cjs'
 
-type HostAndPort = { host: string; port: number }
+export type HostAndPort = { host: string; port: number }
 
 const IPV6_BYTES = 16
 
@@ -65,6 +65,9 @@ export type ResolveHost = (name: string) => Promise<string | undefined>
 /** Whether only a name service can tell its address. A mistyped address is no name. */
 export const isHostName = (text: string): boolean =>
   /^(?![\d.]+$)[\w.-]{1,254}$/.test(text) && ipAddressOf(text) === undefined
+
+export const hostAndPort = ({ host, port }: HostAndPort): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
 /** Whether two endpoints are the same, as far as that is known without a name service. */
 export function isSameAddress(a: HostAndPort, b: HostAndPort): boolean {

@@ -24,11 +24,10 @@ export type RequestSeries = {
   name: string
   api: InjectionApi
   count: number
-  isOptional?: boolean
+  /** False for requests that the application only sends off. */
+  hasResponse?: boolean
   /** Its proxy can respond with an error. */
   isRejectable?: boolean
-  /** Its requests contain an id of the input. */
-  hasInput?: boolean
 }
 
 export type Baseline = KnownBehaviour &
@@ -43,8 +42,6 @@ export type Baseline = KnownBehaviour &
     /** How many inputs `--drive` reports. */
     acknowledged: number
     series: RequestSeries[]
-    /** How many kinds of requests go through the proxies, including those that get no faults. */
-    sortCount: number
     groups: string[]
     /** How far the application fetches each partition. */
     positions: Map<string, number>
@@ -162,7 +159,7 @@ function baselineOf(
   const [one, other] = [first.run.journal, second.run.journal]
   const { events, places, producers, readers, gaps } = other
   const input = inputTopics(other, setup).flatMap((topic) => setup.get(topic) ?? [])
-  const observed = ({ run, output, workMs }: CleanRun) => ({
+  const observed = ({ run, output, workEndMs }: CleanRun) => ({
     exchanges: run.exchanges.all,
     // The result may contain column names, which occur in every statement.
     items: [
@@ -170,7 +167,8 @@ function baselineOf(
       run.drive.lines,
       ...[...output].map(([topic, items]) => (topic === RESULT ? [] : items)),
     ],
-    workMs,
+    hasInput: run.journal.inputAtMs !== undefined,
+    workEndMs,
   })
   const sorts = learnSorts(observed(first), observed(second))
   // A group with a new name in each run cannot be followed from one start to the next.

@@ -181,7 +181,7 @@ export async function runWithoutFaults(check: Check, known: KnownBehaviour, firs
     const whileRunning = {
       durationMs: app.sinceStartMs() - journal.quietMs(),
       waitedMs: journal.quietMs(),
-      workMs: { from: journal.inputAtMs ?? 0, until: clock.monotonic() - journal.quietMs() },
+      workEndMs: clock.monotonic() - journal.quietMs(),
       isJob: !app.isRunning(),
       ports: app.listeningPorts(),
       offline: app.offlinePrograms(),

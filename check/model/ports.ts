@@ -1,11 +1,15 @@
 /** The ports by which `samsa check` reaches the user's programs and the operating system. */
 
+import type { HostAndPort } from '../../util/ip-addresses.ts'
+
 /** Only Linux provides these. Elsewhere, the results are empty, false or 0. */
 export type ProcessGroup = {
   names(): string[]
   /** The group is running, and has no TCP socket. */
   isOffline(): boolean
   listeningPorts(): number[]
+  /** The far ends of the TCP connections that the group has opened. */
+  peers(): HostAndPort[]
   /** The name of the process whose connection comes from this port. */
   ownerOf(port: number): string | undefined
   cpuMs(): number
@@ -31,10 +35,12 @@ export type ProxyGate = (bytes: Buffer) => Buffer | Promise<ProxyAction>
 export type TcpProxy = {
   /** The environment variable that holds the server's address. */
   name: string
+  /** The server's port. */
+  port: number
   /** Creates the gates of a new connection. @param port - the client's port */
   onConnection?: (port: number) => { request: ProxyGate; response: ProxyGate }
   disconnectAll(): void
-  /** Why the latest connection to the server has failed, if it has. */
+  /** Why the application may not have reached the server, if there is a sign of that. */
   failure(): string | undefined
 }
 
@@ -45,6 +51,8 @@ export type Programs = {
   /** False on Windows, where a process can only be killed. */
   hasSignals: boolean
   proxies: readonly TcpProxy[]
+  /** Says why the faults miss a connection to this address, and how to change that. Undefined if they do not, or need not. */
+  whyUncovered(peer: HostAndPort): string | undefined
   /** Resets what the application keeps outside Kafka. */
   before?: (() => Promise<unknown>) | undefined
   /** Lines that describe what the application has done outside Kafka. */

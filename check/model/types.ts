@@ -45,8 +45,14 @@ export type CheckResult = {
 
 export type CheckProgress =
   | { doing: 'learning'; waitingFor?: string }
-  /** A pass needs this many faults, which take about this many seconds. */
-  | { doing: 'learned'; withoutFaults: string; faults: number; seconds: number }
+  /** A pass needs this many faults, which take about this many seconds. With a `gap`, the search can only fail or give no verdict. */
+  | {
+      doing: 'learned'
+      withoutFaults: string
+      gap?: string | undefined
+      faults: number
+      seconds: number
+    }
   | { doing: 'trying' | 'repeating'; fault: string; done: number; total: number }
   | { doing: 'found'; finding: Finding }
 

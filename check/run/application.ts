@@ -1,5 +1,6 @@
 /** Starts and signals the application's programs, and notices when one exits. */
 import type { Clock } from '../../actors/ports/clock.ts'
+import { type HostAndPort, isLoopback } from '../../util/ip-addresses.ts'
 import type { ProgramInstance, Programs } from '../model/ports.ts'
 import type { RunJournal, SendingProgram } from './journal.ts'
 
@@ -15,6 +16,7 @@ const BUSY_SAMPLE_MS = 500
 function inspecting(running: ReadonlySet<Started>, { programs, clock }: Ports) {
   const areNamed = programs.commands.length > 1
   const online = new Set<string>()
+  const ownPorts = new Set<number>()
   let sample = { atMs: clock.monotonic(), cpuMs: 0, isBusy: true }
   return {
     senderAt(port: number): SendingProgram {
@@ -37,6 +39,13 @@ function inspecting(running: ReadonlySet<Started>, { programs, clock }: Ports) {
     listeningPorts: (): number[] => [
       ...new Set([...running].flatMap(({ instance }) => instance.listeningPorts())),
     ],
+    /** Where the application has connected to, apart from its own programs. */
+    peers(): HostAndPort[] {
+      const instances = [...running].map(({ instance }) => instance)
+      for (const port of instances.flatMap((each) => each.listeningPorts())) ownPorts.add(port)
+      const isOwn = ({ host, port }: HostAndPort) => isLoopback(host) && ownPorts.has(port)
+      return instances.flatMap((each) => each.peers()).filter((peer) => !isOwn(peer))
+    },
     isBusy(): boolean {
       const atMs = clock.monotonic()
       if (atMs - sample.atMs < BUSY_SAMPLE_MS) return sample.isBusy

@@ -2,7 +2,7 @@
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { FaultEffect } from '../../testkit/faults/types.ts'
 import type { ProxyAction, ProxyGate, TcpProxy } from '../model/ports.ts'
-import { httpMethodOf, unavailableResponse } from './http.ts'
+import { errorResponseTo } from './error-responses.ts'
 import type { InjectionPoint, RunJournal, SendingProgram } from './journal.ts'
 import { DEADLOCK, decodePostgres } from './postgres.ts'
 
@@ -11,11 +11,13 @@ export type ProxyExchange = {
   proxy: string
   by: SendingProgram
   atMs: number
+  /** It came after the application had got its first input. */
+  followsInput: boolean
   /** The request before it on the same connection. */
   previous: string
   request: string
   response: string
-  /** It is an HTTP request or has a PostgreSQL statement, so it can get an error response. */
+  /** The proxy knows its protocol, so it can get an error response. */
   isRejectable: boolean
   place?: InjectionPoint
 }
@@ -26,6 +28,9 @@ type HeldFault = {
   effect: ProxyEffect
   released: Promise<unknown>
 }
+
+/** The retries that were broken so far. `activities` is the journal's count after the last one. */
+type Outage = { sinceMs: number; series: string; retries: number; activities: number }
 
 type Ports = {
   journal: RunJournal
@@ -38,13 +43,15 @@ type Ports = {
 
 /** A finding shows no other part of a request. */
 const VERB = /^(GET|POST|PUT|PATCH)(?= )|(SELECT|INSERT|UPDATE|DELETE|BEGIN|COMMIT)\b/i
-const BYTES_KEPT = 4_096
+export const BYTES_KEPT = 4_096
+/** This outlasts the drivers that retry a few times by themselves. */
+const OUTAGE = { retries: 12, ms: 12_000 }
 const EXCHANGES_MAX = 10_000
 
 const extended = (text: string, bytes: Buffer) =>
   text + bytes.toString('latin1', 0, BYTES_KEPT - text.length)
 
-type Watch = Ports & { all: ProxyExchange[]; fault?: HeldFault }
+type Watch = Ports & { all: ProxyExchange[]; fault?: HeldFault; outage?: Outage }
 
 const faultAt = ({ fault }: Watch, place: InjectionPoint | undefined) =>
   place && fault?.isMeant(place) ? fault : undefined
@@ -52,6 +59,17 @@ const faultAt = ({ fault }: Watch, place: InjectionPoint | undefined) =>
 function hold(fault: HeldFault | undefined, bytes: Buffer, isResponse: boolean) {
   if (fault === undefined || (fault.effect.after ?? false) !== isResponse) return bytes
   return fault.released.then((): ProxyAction => (fault.effect.disconnect ? 'disconnect' : bytes))
+}
+
+/** A driver may hide a broken connection from the application, so its retries break too, until the application goes on. */
+function isInOutage({ outage, journal, clock }: Watch, place: InjectionPoint | undefined): boolean {
+  if (outage === undefined || !place?.numbers.has(outage.series)) return false
+  const isOver = outage.retries >= OUTAGE.retries || clock.monotonic() - outage.sinceMs > OUTAGE.ms
+  if (isOver || journal.activities !== outage.activities) return false
+  journal.tell('the connection breaks again at each retry, for a while')
+  outage.retries++
+  outage.activities = journal.activities
+  return true
 }
 
 function notePlace({ seriesOf, journal }: Watch, exchange: ProxyExchange): void {
@@ -63,14 +81,14 @@ function notePlace({ seriesOf, journal }: Watch, exchange: ProxyExchange): void 
 }
 
 /** A server may respond to the head of a request while its body is held. Then it is too late. */
-function rejectHttp(
+function reject(
   { place, response }: ProxyExchange,
-  method: string,
+  lastResponse: Buffer,
   bytes: Buffer,
 ): ProxyAction {
   if (place === undefined || response !== '') return bytes
   place.isRejected = true
-  return { lastResponse: unavailableResponse(method) }
+  return { lastResponse }
 }
 
 function gatesOf(watch: Watch, proxy: string, by: SendingProgram) {
@@ -87,28 +105,39 @@ function gatesOf(watch: Watch, proxy: string, by: SendingProgram) {
     return true
   })
 
-  function begin(): ProxyExchange {
+  function begin(followsInput: boolean): ProxyExchange {
     before = latest
     const texts = { previous: before?.request ?? '', request: '', response: '' }
-    latest = { proxy, by, atMs: watch.clock.monotonic(), ...texts, isRejectable: false }
+    latest = {
+      proxy,
+      by,
+      atMs: watch.clock.monotonic(),
+      followsInput,
+      ...texts,
+      isRejectable: false,
+    }
     if (watch.all.length < EXCHANGES_MAX) watch.all.push(latest)
     return latest
   }
 
   const request: ProxyGate = (bytes) => {
-    const exchange = latest?.response === '' ? latest : begin()
+    const followsInput = watch.journal.inputAtMs !== undefined
+    // Not each greeting gets a response, and the work must not become a part of one.
+    const exchange =
+      latest?.response === '' && latest.followsInput === followsInput ? latest : begin(followsInput)
     exchange.request = extended(exchange.request, bytes)
     // A body may arrive after its headers, so any chunk can determine the series.
     notePlace(watch, exchange)
     const passed = postgres.request(bytes)
-    const method = postgres.isPostgres() ? undefined : httpMethodOf(exchange.request, before)
-    exchange.isRejectable ||= method !== undefined
+    const error = postgres.isPostgres() ? undefined : errorResponseTo(exchange.request, before)
+    exchange.isRejectable ||= error !== undefined
     const { place } = exchange
-    if (place && method) place.errorResponse = '503 Service Unavailable'
+    if (place && error) place.errorResponse = error.words
     if (place && postgres.isPostgres()) place.errorResponse = `the error ${DEADLOCK} (deadlock)`
     const fault = faultAt(watch, place)
-    return method && fault?.effect.rejects
-      ? fault.released.then(() => rejectHttp(exchange, method, bytes))
+    if (fault === undefined && isInOutage(watch, place)) return Promise.resolve('disconnect')
+    return error && fault?.effect.rejects
+      ? fault.released.then(() => reject(exchange, error.bytes, bytes))
       : hold(fault, passed, false)
   }
 
@@ -134,6 +163,11 @@ export function watchExchanges(ports: Ports) {
       const { promise: released, resolve: release } = Promise.withResolvers<void>()
       watch.fault = { isMeant, effect, released }
       return { release }
+    },
+    /** Call this in the step that releases a held request, before the application can retry it. */
+    beginOutage(series: string): void {
+      const { activities } = ports.journal
+      watch.outage = { sinceMs: ports.clock.monotonic(), series, retries: 0, activities }
     },
   }
 }

@@ -15,7 +15,7 @@ type Ports = {
   kit: Kit
   /** Whether the group gets the offset 0 where it has committed none. */
   hasCommitted(group: string): boolean
-  /** Whether a consumer without a group gets 0 as the topic's end offset. */
+  /** Whether a consumer without committed offsets gets 0 as the topic's end offset. */
   seemsEmpty(topic: string): boolean
 }
 

@@ -11,14 +11,16 @@
 /** Any statement can run into a deadlock, and a later try can succeed. */
 export const DEADLOCK = '40P01'
 
-/** It is neither valid SQL nor the name of a portal, and the server's error quotes it. */
+/** No column or portal has this name, and the server's error quotes it. */
 const MARK = 'samsa_check_fails_this_statement'
 /** BEGIN and ROLLBACK have no such errors, and a COMMIT that fails would also end the transaction. */
 const DATA_STATEMENT =
   /^(?:[\s(]|--[^\n]*\n|\/\*(?:(?!\*\/).)*\*\/)*(SELECT|INSERT|UPDATE|DELETE|MERGE|WITH|CALL|COPY|EXECUTE)\b/is
 
-/** A simple query may hold several statements, as in `BEGIN; INSERT …; COMMIT`. It fails as a whole. */
-const PREPARATION = /^\s*(?:BEGIN|START|SET|SAVEPOINT|LOCK)\b[^;]*;/i
+/** A simple query may hold several statements, as in `BEGIN; INSERT …; COMMIT`. These run before it fails. */
+const PREPARATION = /^(?:\s*(?:BEGIN|START|SET|SAVEPOINT|LOCK)\b[^;]*;)*/i
+/** The server offers this if the proxy uses TLS. A client without TLS takes that for an attack. */
+const WITH_CHANNEL_BINDING = 'SCRAM-SHA-256-PLUS\0'
 
 const HEADER_BYTES = 5
 /** The rest of a longer message is passed on unread. */
@@ -35,7 +37,8 @@ function message(type: string, body: string): Buffer {
   return bytes
 }
 
-const failingQuery = message('Q', `${MARK}\0`)
+/** A syntax error would keep the whole query from running, so no transaction would begin and be aborted. */
+const failingQuery = (sql: string) => message('Q', `${PREPARATION.exec(sql)?.[0]}SELECT ${MARK}\0`)
 const failingExecute = message('E', `${MARK}\0\0\0\0\0`)
 const deadlock = message(
   'E',
@@ -89,10 +92,8 @@ function verbsByName() {
   }
 }
 
-function verbOf(sql: string): string | undefined {
-  if (PREPARATION.test(sql)) return verbOf(sql.replace(PREPARATION, ''))
-  return DATA_STATEMENT.exec(sql)?.[1]?.toUpperCase()
-}
+const verbOf = (sql: string): string | undefined =>
+  DATA_STATEMENT.exec(sql.replace(PREPARATION, ''))?.[1]?.toUpperCase()
 
 /** @param shouldFail - is asked for each execution of a statement that reads or writes data */
 export function decodePostgres(shouldFail: (verb: string) => boolean) {
@@ -111,11 +112,13 @@ export function decodePostgres(shouldFail: (verb: string) => boolean) {
     if (type === 'P') statements.set(first, verbOf(second))
     if (type === 'B') portals.set(first, statements.get(second))
     if (type === 'E' && fails(portals.get(first))) return failingExecute
-    return type === 'Q' && fails(verbOf(first)) ? failingQuery : undefined
+    return type === 'Q' && fails(verbOf(first)) ? failingQuery(first) : undefined
   })
-  const ofServer = replacingMessages((type, body) =>
-    type === 'E' && body.includes(MARK) && hasFailed ? deadlock : undefined,
-  )
+  const ofServer = replacingMessages((type, body) => {
+    if (type === 'R' && body.includes(WITH_CHANNEL_BINDING))
+      return message(type, body.replace(WITH_CHANNEL_BINDING, ''))
+    return type === 'E' && body.includes(MARK) && hasFailed ? deadlock : undefined
+  })
 
   /** If the server accepts TLS, a handshake follows instead of the StartupMessage. */
   function phaseAfter(bytes: Buffer): typeof phase {

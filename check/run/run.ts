@@ -41,7 +41,8 @@ export function endsOf(setup: RunOutput): Map<string, number> {
   return new Map(places.map((place) => [partitionLabel(place), place.offset + 1]))
 }
 
-export async function beginRun(check: Check, known: KnownBehaviour) {
+/** @param isNewGroup - the application's groups have never committed, as at its very first start */
+export async function beginRun(check: Check, known: KnownBehaviour, isNewGroup = false) {
   const { cluster, kit, programs, settings } = check
   const { clock } = kit.world
   settings.signal?.throwIfAborted()
@@ -63,8 +64,9 @@ export async function beginRun(check: Check, known: KnownBehaviour) {
   // After a restart, a consumer that never commits really skips what came meanwhile.
   const moveStart = startingBeforeInput({
     kit,
-    hasCommitted: (group) => app.starts() === 1 || known.progress?.has(group) === true,
-    seemsEmpty: (topic) => app.starts() === 1 && known.skipped.includes(topic),
+    hasCommitted: (group) =>
+      !isNewGroup && (app.starts() === 1 || known.progress?.has(group) === true),
+    seemsEmpty: (topic) => app.starts() === 1 && (isNewGroup || known.skipped.includes(topic)),
   })
   kit.watch = (call, node) => moveStart(noteRequest(call, node))
   return {
@@ -89,17 +91,29 @@ export async function beginRun(check: Check, known: KnownBehaviour) {
 }
 
 function waiting(
-  { cluster, kit, programs, settings }: Check,
+  { cluster, kit, programs, settings, uncovered }: Check,
   journal: RunJournal,
   app: Application,
 ) {
   const { clock } = kit.world
+
+  let peersSeenAtMs = 0
+
+  /** A connection may last for only one request, so this looks often while the application works. */
+  function notePeers(): void {
+    const hasWork = journal.inputAtMs !== undefined || journal.places.length > 0
+    if (!hasWork || clock.monotonic() - peersSeenAtMs < journal.quietMs() / 8) return
+    peersSeenAtMs = clock.monotonic()
+    for (const why of app.peers().flatMap((peer) => programs.whyUncovered(peer) ?? []))
+      uncovered.add(why)
+  }
 
   /** @returns false if the time has passed first */
   async function until(isOver: () => boolean | Promise<boolean>, mostMs: number): Promise<boolean> {
     let endMs = clock.monotonic() + mostMs
     while (!(await isOver())) {
       settings.signal?.throwIfAborted()
+      notePeers()
       const nowMs = clock.monotonic()
       if (nowMs >= endMs) return false
       await sleep(clock, LOOK_EVERY_MS)

@@ -10,6 +10,12 @@ const lacksIdempotence = ({ producer }: Evidence) => producer?.isIdempotent === 
 
 const lost: Rule[] = [
   {
+    cause: 'starts-at-latest',
+    fits: ({ fault }) => fault.isNewGroup === true,
+    advice: ({ who }) =>
+      `Until its first commit, ${who} starts at the latest offset, and skips what came before. Set auto.offset.reset=earliest (in KafkaJS, fromBeginning: true). If its group has committed offsets in production, give them in the setup file.`,
+  },
+  {
     cause: 'acks',
     fits: ({ producer, fault, proxy }) =>
       (producer?.acks === 0 && proxy === undefined) ||

@@ -24,6 +24,21 @@ const unmetIn = (outcomes: FaultOutcomes): PlannedFault[] =>
       isRequired && !triedIn(outcomes).some((each) => each.name === name && each.series === series),
   )
 
+const proxiesWithoutWork = ({ proxies }: Check['programs'], { series }: Baseline): string[] =>
+  proxies.flatMap(({ name }) =>
+    series.some((each) => each.name.startsWith(`${name}/`)) ? [] : name,
+  )
+
+/** Says where the application may work without getting faults. It can lose records there, so it cannot pass. */
+export function gapOf({ programs, uncovered }: Check, baseline: Baseline): string | undefined {
+  if (uncovered.size > 0) return [...uncovered].join('\n')
+  const [idle] = programs.result ? proxiesWithoutWork(programs, baseline) : []
+  return (
+    idle &&
+    `its result changes, but it sends nothing to the proxy of ${idle} meanwhile. Its driver may bypass the proxy: let it stay at that address. If its work does not use ${idle}, leave --proxy ${idle} out`
+  )
+}
+
 export function whyNoPass(outcomes: FaultOutcomes): string | undefined {
   const tried = triedIn(outcomes)
   const [first] = outcomes.values()
@@ -52,29 +67,24 @@ export function coverageOf(
   baseline: Baseline,
   outcomes: FaultOutcomes,
 ): string {
-  const { emptyTopics, offlinePrograms, links, expected, sortCount } = baseline
+  const { emptyTopics, offlinePrograms, links, expected } = baseline
   const tried = triedIn(outcomes)
-  const kinds = distinct(tried.map(({ name }) => name))
-  const sortsLeft =
-    sortCount - distinct(tried.flatMap(({ api, series }) => (api === 'Proxy' ? series : []))).length
+  const kindsOf = (faults: PlannedFault[]) => distinct(faults.map(({ name }) => name))
   const unlinked = links ? [...expected.keys()].filter((topic) => !links.has(topic)) : []
-  const unrejectable = baseline.series.filter((each) => each.hasInput && !each.isRejectable)
-  const withoutErrors = programs.proxies.flatMap(({ name }) => {
-    if (!tried.some(({ kind, target }) => kind.rejectsAtProxy && target === name)) return name
-    return unrejectable.some((each) => each.name.startsWith(`${name}/`))
-      ? `some requests to ${name}`
-      : []
-  })
+  const idleProxies = proxiesWithoutWork(programs, baseline)
+  const withoutErrors = programs.proxies.flatMap(({ name }) =>
+    idleProxies.includes(name) ||
+    tried.some(({ kind, target }) => kind.rejectsAtProxy && target === name)
+      ? []
+      : name,
+  )
   const left = [
-    ...distinct([...outcomes.keys()].map(({ name }) => name)).filter(
-      (name) => !kinds.includes(name),
-    ),
+    ...kindsOf([...outcomes.keys()]).filter((name) => !kindsOf(tried).includes(name)),
     ...unmetIn(outcomes).map(({ id }) => id),
     settings.replay !== undefined && 'all other faults',
     emptyTopics.length > 0 && `${listed(emptyTopics)} (empty without faults)`,
     offlinePrograms.length > 0 && `${listed(offlinePrograms)} (never connected)`,
-    sortsLeft > 0 &&
-      `${counted(sortsLeft, 'other sort', String)} of proxied request (such as SASL requests and polls)`,
+    idleProxies.length > 0 && `${listed(idleProxies)} (no request during the work)`,
     withoutErrors.length > 0 &&
       settings.replay === undefined &&
       `error responses of ${listed(withoutErrors)} (tried only for ${REJECTABLE})`,
@@ -86,6 +96,9 @@ export function coverageOf(
     unlinked.length > 0 && `${listed(unlinked)} after failed input (no acknowledged ids there)`,
     'two faults at once',
   ]
-  const targets = listed(distinct(tried.map(({ target }) => target)))
-  return `Covered: ${counted(kinds.length, 'kind', String)} of fault at ${targets}. Not covered: ${left.filter(Boolean).join(', ')}.`
+  const covered = [...Map.groupBy(tried, ({ target }) => target)].map(([target, faults], at) => {
+    const { length } = kindsOf(faults)
+    return `${at === 0 ? `${counted(length, 'kind', String)} of fault` : length} at ${target}`
+  })
+  return `Covered: ${listed(covered)}. Not covered: ${left.filter(Boolean).join(', ')}.`
 }

@@ -40,6 +40,10 @@ export type FaultKind = {
   rejectsBatch?: true
   /** The request gets an error response, so the proxy must know its protocol. */
   rejectsAtProxy?: true
+  /** The driver's retries fail too. That stands in for an error response if the proxy does not know the protocol. */
+  breaksRetries?: true
+  /** The groups have never committed. With all other faults, they seem to have done so before the input came. */
+  isNewGroup?: true
 }
 
 /** A commit that comes later than this after the input comes from a timer, or follows slow work. */
@@ -78,7 +82,7 @@ const table = {
     at: ['Produce', 'Proxy', 'OffsetCommit', 'EndTxn', 'ShareAcknowledge', 'Fetch'],
     required: {
       Produce: ['eachStep', 'first'],
-      Proxy: ['middle'],
+      Proxy: ['eachStep'],
       OffsetCommit: ['middle'],
       EndTxn: ['middle'],
       ShareAcknowledge: ['middle'],
@@ -112,6 +116,15 @@ const table = {
     harm: 'failure',
     errorReaches: 'application',
   },
+  outage: {
+    at: ['Proxy'],
+    required: { Proxy: ['eachStep'] },
+    effect: () => ({ disconnect: 'before' }),
+    breaksRetries: true,
+    play: plays.disconnect,
+    harm: 'failure',
+    errorReaches: 'application',
+  },
   'kill-after': {
     at: ['OffsetCommit', 'EndTxn', 'ShareAcknowledge', 'Produce', 'Proxy', 'TxnOffsetCommit'],
     required: {
@@ -123,6 +136,16 @@ const table = {
     requiredIfExact: { Proxy: ['middle'] },
     effect: () => ({ after: true }),
     play: plays.killAfter,
+    harm: 'kill',
+  },
+  'kill-new-group': {
+    at: ['Fetch'],
+    required: { Fetch: ['first'] },
+    fits: (_, { progress }) => progress.size > 0,
+    isNewGroup: true,
+    holdsLater: true,
+    effect: () => ({ disconnect: 'before' }),
+    play: plays.killNewGroup,
     harm: 'kill',
   },
   pause: {

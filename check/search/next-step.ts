@@ -38,7 +38,8 @@ export type TrialState = {
   isOverdue: boolean
 }
 
-export type TrialStep = 'wait' | 'restart' | 'judge' | 'stuck'
+/** `stalled` is followed by a restart. `stuck` is final. */
+export type TrialStep = 'wait' | 'restart' | 'stalled' | 'judge' | 'stuck'
 
 const hasInputLeft = ({ isDriven, isCommitted, hasRead }: TrialState) =>
   isDriven || !(isCommitted ?? hasRead)
@@ -55,7 +56,7 @@ const rules: readonly [fits: (state: TrialState) => boolean, step: TrialStep][] 
   [(f) => !f.isRunning, 'stuck'],
   [(f) => f.isStarting || (f.mustEnd && !f.isOverdue), 'wait'],
   // The caller may be waiting for a response, or retrying forever.
-  [(f) => f.isDriven && f.mayHalt && f.isOverdue, 'restart'],
+  [(f) => f.isDriven && f.mayHalt && f.isOverdue, 'stalled'],
   [(f) => f.isDriven, 'wait'],
   // Nothing is missing, but more may come.
   [(f) => f.isComplete && f.hasRead && f.isIdle && (f.isCommitted || !f.awaitsCommit), 'judge'],
@@ -64,7 +65,7 @@ const rules: readonly [fits: (state: TrialState) => boolean, step: TrialStep][] 
   // Something is missing.
   [(f) => f.mayRecover && !hasInputLeft(f) && f.isPastRetry, 'restart'],
   [(f) => f.isCommitted === true && f.isPastRetry && f.isPastJobs, 'judge'],
-  [(f) => f.mayHalt && !f.isCommitted && (f.isPastHalt || f.isOverdue), 'restart'],
+  [(f) => f.mayHalt && !f.isCommitted && (f.isPastHalt || f.isOverdue), 'stalled'],
   [(f) => f.isOverdue && !hasInputLeft(f), 'judge'],
   [(f) => f.isOverdue, 'stuck'],
 ]

@@ -26,13 +26,17 @@ export type PlannedFault = {
   isRequired: boolean
 }
 
-/** One input rarely causes more requests of one series. */
-const STEPS_OF_INPUT_MAX = 4
+/** One input rarely causes more requests of one series. Behind a proxy, different statements may look alike. */
+const stepsOfInputMax = (api: InjectionApi) => (api === 'Proxy' ? 12 : 4)
 
-function numbersAt(position: FaultPosition, count: number, inputs: number): number[] {
+function numbersAt(
+  position: FaultPosition,
+  { api, count }: RequestSeries,
+  inputs: number,
+): number[] {
   const middle = Math.ceil(count / 2)
   if (position !== 'eachStep') return [{ first: 1, middle, last: count }[position]]
-  const length = Math.min(Math.ceil(count / (inputs || count)), STEPS_OF_INPUT_MAX)
+  const length = Math.min(Math.ceil(count / (inputs || count)), stepsOfInputMax(api))
   return Array.from({ length }, (_, step) => 1 + ((middle - 1 + step) % count))
 }
 
@@ -51,7 +55,7 @@ export function planned(
     name,
     kind,
     api,
-    target: series.replace(/\/.*/s, ''),
+    target: targetOf(series),
     series,
     nth,
     isRequired: true,
@@ -65,20 +69,28 @@ const interleaved = <T>(lists: readonly T[][]): T[] =>
     .sort((a, b) => a.turn - b.turn)
     .map(({ item }) => item)
 
+const targetOf = (series: string) => series.replace(/\/.*/s, '')
+
+function canGet(kind: FaultKind, series: RequestSeries, all: readonly RequestSeries[]): boolean {
+  const { api, name, isRejectable = false, hasResponse = true } = series
+  if (kind.rejectsAtProxy) return isRejectable
+  if (kind.breaksRetries)
+    return !all.some((each) => each.isRejectable && targetOf(each.name) === targetOf(name))
+  return hasResponse || !kind.effect?.(api).after
+}
+
 function faultsOfKind(name: FaultName, check: Check, baseline: Baseline) {
   const kind = faultKinds[name]
   const positions = {
     ...kind.required,
     ...(check.settings.expect === 'exactly-once' && kind.requiredIfExact),
   }
-  const possible = baseline.series.filter((each) => each.isRejectable || !kind.rejectsAtProxy)
+  const possible = baseline.series.filter((each) => canGet(kind, each, baseline.series))
   const all = kind.at.flatMap((api) => possible.filter((each) => each.api === api))
   const inputs = baseline.acknowledged || baseline.input.length
   const at = (position: FaultPosition) => (series: RequestSeries) =>
-    numbersAt(position, series.count, inputs).map((nth) =>
-      planned(name, series.api, series.name, nth),
-    )
-  const main = all.filter(({ api, isOptional }) => api in positions && !isOptional)
+    numbersAt(position, series, inputs).map((nth) => planned(name, series.api, series.name, nth))
+  const main = all.filter(({ api }) => api in positions)
   // A finding is likely, so try more positions. One lucky run must not become a pass.
   const more: FaultPosition[] = kind.isSuggested?.(check, baseline) ? ['first', 'last'] : []
   const likely = interleaved(
@@ -126,7 +138,7 @@ export function parseFault(id: string, proxies: readonly string[]): PlannedFault
     throw new UserError(`--replay ${noSuch(called, 'request', [...proxies, ...kafkaApis])}`)
   if (api === 'Proxy' && !faultKinds[name].at.includes(api))
     throw new UserError(`--replay ${id}: ${name} goes only to Kafka's requests`)
-  if (api !== 'Proxy' && faultKinds[name].rejectsAtProxy)
+  if (api !== 'Proxy' && (faultKinds[name].rejectsAtProxy || faultKinds[name].breaksRetries))
     throw new UserError(`--replay ${id}: ${name} goes only to requests through --proxy`)
   return planned(name, api, series, Number(nth))
 }

@@ -34,7 +34,7 @@ const BROKER_WITHIN_MS = 30_000
 const STEP_MS = 10
 
 export const FINAL_ERROR = 'UNKNOWN_SERVER_ERROR'
-export const REJECTABLE = 'HTTP/1 requests and PostgreSQL statements without TLS'
+export const REJECTABLE = 'HTTP/1, PostgreSQL and Redis without TLS'
 const CANNOT_RUN_TWICE =
   'a second instance does not run beside the first; a fixed port or a locked directory may prevent that'
 
@@ -100,6 +100,9 @@ export async function killBefore(held: HeldRun): Promise<void> {
   await awaitCommit(held)
   await killAndStart(held, `before ${whoseRequest(held)} reaches ${serverOf(held)}`)
 }
+
+export const killNewGroup = (held: HeldRun): Promise<void> =>
+  killAndStart(held, 'at its first start, just as its input arrives')
 
 export async function killAfter(held: HeldRun): Promise<void> {
   await awaitDone(held)

@@ -10,7 +10,7 @@ import { type Baseline, baselineSummary, learnBaseline } from '../learn/learn.ts
 import type { Check } from '../model/check.ts'
 import type { Programs } from '../model/ports.ts'
 import type { CheckResult, CheckSettings } from '../model/types.ts'
-import { coverageOf, whyNoPass } from './coverage.ts'
+import { coverageOf, gapOf, whyNoPass } from './coverage.ts'
 import type { TrialOutcome } from './judge.ts'
 import { type PlannedFault, planFaults, replayed } from './plan.ts'
 import { type Learned, startSearch } from './search.ts'
@@ -37,6 +37,7 @@ function possibleIn(
   const empty = emptyTopics.length > 0 ? `, but nothing to ${listed(emptyTopics)}` : ''
   return {
     withoutFaults: baselineSummary(baseline) + empty,
+    gap: gapOf(check, baseline),
     faults,
     notTried,
     trialMs: trialMsOf(baseline),
@@ -57,7 +58,13 @@ export async function findResult(
   programs: Programs,
   settings: CheckSettings,
 ): Promise<CheckResult> {
-  const check = { cluster, kit: kitOfCluster(cluster), programs, settings }
+  const check = {
+    cluster,
+    kit: kitOfCluster(cluster),
+    programs,
+    settings,
+    uncovered: new Set<string>(),
+  }
   const { clock } = check.kit.world
   const startedAtMs = clock.monotonic()
   const { promise: halted, resolve: halt } = Promise.withResolvers<unknown>()
@@ -91,7 +98,9 @@ export async function findResult(
     else if (settings.timeMs === undefined)
       each.why = 'the verdict does not need them (--time 10m goes on)'
   }
-  const reason = ending ?? (hasFindings ? undefined : (report.reason ?? whyNoPass(outcomes)))
+  const reason =
+    ending ??
+    (hasFindings ? undefined : (gapOf(check, baseline()) ?? report.reason ?? whyNoPass(outcomes)))
   const verdict = hasFindings ? 'failed' : reason === undefined ? 'passed' : 'none'
   return {
     verdict,

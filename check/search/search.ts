@@ -9,6 +9,8 @@ import { notMet, type TrialAttempt } from './trial.ts'
 
 export type Learned<Fault> = Pick<CheckResult, 'notTried'> & {
   withoutFaults: string
+  /** Why no pass is possible, as far as the runs without faults show it. */
+  gap?: string | undefined
   /** The required faults come first. */
   faults: Fault[]
   /** The estimated duration of one fault. */
@@ -81,12 +83,12 @@ export function startSearch<Fault extends { id: string; isRequired: boolean }>(
 
   async function learnAll(): Promise<void> {
     onProgress({ doing: 'learning' })
-    const { withoutFaults, notTried, faults: planned, trialMs } = await learn()
+    const { withoutFaults, gap, notTried, faults: planned, trialMs } = await learn()
     faults = planned
     Object.assign(report, { withoutFaults, notTried })
     required = faults.filter(({ isRequired }) => isRequired).length
     const seconds = Math.ceil((required * trialMs) / 1_000)
-    onProgress({ doing: 'learned', withoutFaults, faults: required, seconds })
+    onProgress({ doing: 'learned', withoutFaults, gap, faults: required, seconds })
     actor.send({ type: 'learned', faults: faults.length, optional: faults.length - required })
   }
 
@@ -98,7 +100,9 @@ export function startSearch<Fault extends { id: string; isRequired: boolean }>(
       doing === 'trying' &&
       actor.getSnapshot().context.isLate &&
       (timeMs !== undefined || !fault.isRequired || known.length > 0)
-    const outcome = await tryFault(fault, { isRepetition: doing === 'repeating', known, isLate })
+    const isRepetition = doing === 'repeating'
+    const doubtsStall = isRepetition && (suspected?.kind === 'stuck' || replay !== undefined)
+    const outcome = await tryFault(fault, { isRepetition, doubtsStall, known, isLate })
     if (outcome.playedAs !== undefined) noteOutcome(report, fault.id, notMet)
     noteOutcome(report, outcome.playedAs ?? fault.id, outcome)
     if (outcome.type !== 'wrong') return actor.send({ type: 'cleared' })

@@ -8,7 +8,14 @@ import { differencesOf, isComplete } from './judge.ts'
 import { nextTrialStep, type TrialState, type TrialStep } from './next-step.ts'
 import { isRebalancing } from './plays.ts'
 
-type Watched = { check: Check; run: CheckRun; baseline: Baseline; kind: FaultKind }
+/** With `doubtsStall`, a silent application gets time for a slow retry before it is restarted. */
+type Watched = {
+  check: Check
+  run: CheckRun
+  baseline: Baseline
+  kind: FaultKind
+  doubtsStall?: boolean
+}
 
 /** `isPatient` waits as long as a correct application may need. `isOver` ends the wait. */
 type Wait = { isPatient: boolean; mayHalt: boolean; mayRecover: boolean; isOver(): boolean }
@@ -31,7 +38,10 @@ const FETCH_SLEEP_MS_MAX = 5_000
 const LOOK_AGAIN_MS = 250
 
 /** How long the application may be silent in each situation. */
-export function silenceLimits({ check, run, baseline, kind }: Watched, isPatient: boolean) {
+export function silenceLimits(
+  { check, run, baseline, kind, doubtsStall }: Watched,
+  isPatient: boolean,
+) {
   const { gaps, durationMs, pollMs } = baseline
   const writeMs = Math.max(gaps.writeMs, pollMs)
   const mode = isPatient ? 'patient' : 'brief'
@@ -43,7 +53,11 @@ export function silenceLimits({ check, run, baseline, kind }: Watched, isPatient
   const sleepMs = Math.min(run.journal.fetchWaitMs, FETCH_SLEEP_MS_MAX)
   return {
     writeMs,
-    haltMs: Math.max(3 * RETRY_MS, sleepMs + 2 * RETRY_MS, check.settings.quietMs),
+    haltMs: Math.max(
+      doubtsStall && kind.errorReaches === 'application' ? silenceMs.patient : 3 * RETRY_MS,
+      sleepMs + 2 * RETRY_MS,
+      check.settings.quietMs,
+    ),
     commitMs: 3 * IDLE_MS + 1.3 * Math.max(writeMs, gaps.commitMs),
     retryMs: Math.max(leastMs, backoffMs, RETRY_MS + (isPatient ? 3 : 1.3) * writeMs),
     jobsMs: ofJobs && Math.max(ofJobs, leastMs, 2 * durationMs),
@@ -52,8 +66,11 @@ export function silenceLimits({ check, run, baseline, kind }: Watched, isPatient
   }
 }
 
+const hasRead = ({ positions }: Baseline, { journal }: CheckRun): boolean =>
+  [...positions].every(([name, end]) => (journal.positions.get(name) ?? -1) >= end)
+
 /** Reading the output is expensive, so it happens only while the application is quiet. */
-function looking({ run, baseline }: Watched) {
+function looking({ run, baseline, kind }: Watched) {
   const { journal, clock, app, drive } = run
   // A service that reads no topic has nothing to commit.
   const isKnown = baseline.progress.size > 0 || (baseline.links && baseline.readers.size === 0)
@@ -72,7 +89,10 @@ function looking({ run, baseline }: Watched) {
       const reached = await Promise.all(
         [...baseline.progress].map((each) => run.hasReached(...each)),
       )
-      if (isKnown) seen.isCommitted = reached.every(Boolean)
+      // A new group that has skipped its input has nothing to commit.
+      if (isKnown)
+        seen.isCommitted =
+          reached.every(Boolean) || (kind.isNewGroup === true && hasRead(baseline, run))
       seen.isComplete = isComplete(differencesOf(baseline, await run.readOutput(true), drive.lines))
       // A shell that has started several programs does not exit when one of them does.
       seen.hasLostProgram =
@@ -98,9 +118,7 @@ function trialStateOf(
     check.settings.expect === 'exactly-once' || !journal.events.some(({ kind }) => kind === 'fault')
   const mayWriteLater = !isCommitted || (awaitsCommit && mayHaveDatabase(check))
   return {
-    hasRead: [...baseline.positions].every(
-      ([name, end]) => (journal.positions.get(name) ?? -1) >= end,
-    ),
+    hasRead: hasRead(baseline, run),
     isStarting: journal.isStarting && app.sinceStartMs() < check.settings.startMs,
     isDriven: drive.phase !== 'over',
     mustEnd: baseline.isJob && baseline.input.length === 0,
@@ -153,9 +171,10 @@ export function supervising(watched: Watched) {
     return step
   }
 
-  async function supervise(wait: Wait): Promise<TrialStep> {
+  async function supervise(wait: Wait, onStall: () => Promise<void>): Promise<TrialStep> {
     const step = await decide(wait)
-    if (step !== 'restart') return step
+    if (step === 'stalled') await onStall()
+    else if (step !== 'restart') return step
     restarts++
     if (app.isRunning() && app.failure() === undefined) {
       hasHalted = true
@@ -163,7 +182,7 @@ export function supervising(watched: Watched) {
     }
     await run.stop('SIGTERM')
     app.start()
-    return supervise({ ...wait, mayHalt: false, mayRecover: false })
+    return supervise({ ...wait, mayHalt: false, mayRecover: false }, onStall)
   }
 
   return { decide, supervise, hasHalted: () => hasHalted }

@@ -14,6 +14,8 @@ import { silenceLimits, supervising } from './supervisor.ts'
 export type TrialAttempt = {
   /** A repetition holds the request for longer. */
   isRepetition: boolean
+  /** No later run will confirm that the application is stuck. */
+  doubtsStall: boolean
   /** These causes already survived the long wait, so waiting again would show nothing new. */
   known: readonly string[]
   isLate(): boolean
@@ -55,7 +57,7 @@ async function stuckStepsOf(
   { diagnosis, app }: CheckRun,
   step: TrialStep,
 ): Promise<string[] | undefined> {
-  if (step !== 'stuck') return undefined
+  if (step !== 'stuck' && step !== 'stalled') return undefined
   const lastLine = app.lastOutput().split('\n').at(-1)
   return [await diagnosis(), lastLine && `its last line was: ${lastLine}`].flatMap(
     (each) => each || [],
@@ -77,7 +79,14 @@ async function finish(
   const hasInput = baseline.input.length > 0 || baseline.links !== undefined
   const mayHalt = hasInput && (kind.errorReaches === 'application' || kind.harm === 'rebalance')
   const starts = run.app.starts()
-  let step = await supervise({ ...briefly, mayHalt, isOver: isLate })
+  let stall: TrialOutcome | undefined
+  /** No supervisor restarts a process that only stops working. The restart still shows whether it also loses records. */
+  async function onStall(): Promise<void> {
+    if (kind.errorReaches !== 'application') return
+    const seen = judgeRun(played, await run.readOutput(true), await stuckStepsOf(run, 'stalled'))
+    if (seen.type === 'wrong' && seen.finding.kind === 'stuck') stall = seen
+  }
+  let step = await supervise({ ...briefly, mayHalt, isOver: isLate }, onStall)
   if (step === 'wait') return late
   const early = judgeRun(played, await run.readOutput(true), await stuckStepsOf(run, step))
   // After any finding, an unclear output cannot change the verdict.
@@ -85,12 +94,15 @@ async function finish(
   const isPatient = lacksOutput(early) && !isKnown
   if (isPatient) {
     const mayRecover = mayHaveDatabase(check) && !baseline.isJob && run.app.starts() === 1
-    step = await supervise({
-      isPatient,
-      mayHalt: mayHalt && run.app.starts() === starts,
-      mayRecover,
-      isOver: () => false,
-    })
+    step = await supervise(
+      {
+        isPatient,
+        mayHalt: mayHalt && run.app.starts() === starts,
+        mayRecover,
+        isOver: () => false,
+      },
+      onStall,
+    )
   }
   const stuckSteps = await stuckStepsOf(run, step)
   // The application may still buffer records, and flush them on SIGTERM.
@@ -103,14 +115,14 @@ async function finish(
     outcome.finding.steps.push(
       `no job makes up for it in ${Math.round(jobsMs / 1_000)} s (--quiet waits longer)`,
     )
-  return outcome
+  return outcome.type === 'right' ? (stall ?? outcome) : outcome
 }
 
 async function play(trial: Trial, run: CheckRun): Promise<TrialOutcome> {
   const { check, baseline, fault, isLate } = trial
   const { kind, series, nth } = fault
   const { journal, app, drive } = run
-  const supervisor = supervising({ check, run, baseline, kind })
+  const supervisor = supervising({ ...trial, run, kind })
   const usual = baseline.places.findLast(({ numbers }) => (numbers.get(series) ?? nth + 1) <= nth)
   if (usual !== undefined) await kind.prepare?.(check, baseline, usual.node)
   const { release, met } = holdRequest(check, run, fault)
@@ -151,6 +163,7 @@ async function play(trial: Trial, run: CheckRun): Promise<TrialOutcome> {
   const linesAtFault = await run.readResult(true)
   release()
   journal.noteActivity('the end of the fault')
+  if (kind.breaksRetries) run.exchanges.beginOutage(series)
   const outcome = await finish(
     { check, run, baseline, fault, place: point, linesAtFault },
     supervisor,
@@ -171,7 +184,7 @@ async function play(trial: Trial, run: CheckRun): Promise<TrialOutcome> {
 
 export async function tryFault(trial: Trial): Promise<TrialOutcome> {
   const { check, baseline, fault } = trial
-  const run = await beginRun(check, baseline)
+  const run = await beginRun(check, baseline, fault.kind.isNewGroup)
   const outcome = await play(trial, run).finally(run.close)
   // Its connections and ports must not disturb the next run.
   if (outcome.type === 'notTried') await run.stop('SIGKILL')

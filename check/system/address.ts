@@ -7,11 +7,17 @@ import { UserError } from '../../util/user-error.ts'
 export type ProxiedAddress = {
   host: string
   port: number
+  /** Its value or `PGSSLMODE` tells a client of PostgreSQL not to go on without TLS. */
+  demandsTls: boolean
   /** The same variables, pointing to this loopback port instead. */
   redirected(port: number): Record<string, string>
 }
 
-type Form = (name: string, value: string, env: NodeJS.ProcessEnv) => ProxiedAddress | undefined
+type Form = (
+  name: string,
+  value: string,
+  env: NodeJS.ProcessEnv,
+) => Omit<ProxiedAddress, 'demandsTls'> | undefined
 
 const defaultPorts = new Map(
   Object.entries({
@@ -83,12 +89,23 @@ const portAlone: Form = (name, value, env) => {
   return { host, port: Number(value), redirected }
 }
 
+const forms = [url, hostAndPort, keywordWithPort, keywords, portAlone]
+const parse: Form = (name, value, env) =>
+  forms.flatMap((form) => form(name, value.trim(), env) ?? [])[0]
+
+const DEMANDS_TLS =
+  /(ssl ?mode|channel_?binding) ?= ?'?(require|verify|no-verify)|\bssl=(true|1|require)|sslcert ?=/i
+
 export function checkVariableName(option: string, name: string, example: string): void {
   if (!/^[a-z_][\w.]*$/i.test(name))
     throw new UserError(
       `${option}: give only the name of a variable, without $, such as ${example}`,
     )
 }
+
+/** @returns the name of a variable that `--proxy` accepts, and whose address has this port */
+export const variableWithPort = (port: number, env: NodeJS.ProcessEnv): string | undefined =>
+  Object.entries(env).find(([name, value = '']) => parse(name, value, env)?.port === port)?.[0]
 
 export function addressIn(name: string, env: NodeJS.ProcessEnv): ProxiedAddress {
   checkVariableName('--proxy', name, 'DATABASE_URL')
@@ -98,9 +115,14 @@ export function addressIn(name: string, env: NodeJS.ProcessEnv): ProxiedAddress 
       `--proxy ${name}: this variable is not set. Export it, or give it in check.env of the setup file; Samsa reads no .env file`,
     )
   }
-  const forms = [url, hostAndPort, keywordWithPort, keywords, portAlone]
-  const [address] = forms.flatMap((form) => form(name, value.trim(), env) ?? [])
-  if (address !== undefined && address.port > 0 && address.port < 2 ** 16) return address
+  const address = parse(name, value, env)
+  if (address !== undefined && address.port > 0 && address.port < 2 ** 16) {
+    const settings = [
+      value,
+      ...Object.entries(env).flatMap((each) => (each[0].startsWith('PG') ? each.join('=') : [])),
+    ]
+    return { ...address, demandsTls: settings.some((each) => DEMANDS_TLS.test(each)) }
+  }
   throw new UserError(
     `--proxy ${name}: its value must have one host and its TCP port, as in postgres://db:5432/shop, db:5432 or host=db port=5432. If the port has a variable of its own, name that`,
   )

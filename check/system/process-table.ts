@@ -1,6 +1,8 @@
 /** Reads from Linux's /proc which processes a group has, and which ports they use. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { endianness } from 'node:os'
 import { basename } from 'node:path'
+import { addressText, ipAddressOf } from '../../util/ip-addresses.ts'
 import type { ProcessGroup } from '../model/ports.ts'
 
 const MS_OF_TICK = 10
@@ -44,17 +46,28 @@ function ownersIn(pids: readonly string[]): Map<string, string> {
   return new Map(files.filter(([name]) => name.startsWith('socket:')))
 }
 
+const portOf = (column: string) => Number.parseInt(column.slice(-4), 16)
+
+/** The table prints an address as 32-bit numbers in the machine's byte order. */
+function addressOf(column: string) {
+  const bytes = Buffer.from(column.slice(0, -5), 'hex')
+  const host = addressText(endianness() === 'LE' ? bytes.swap32() : bytes)
+  return { host: ipAddressOf(host) ?? host, port: portOf(column) }
+}
+
 function socketsOf(owners: ReadonlyMap<string, string>) {
   return `${readProcFile('net/tcp')}${readProcFile('net/tcp6')}`.split('\n').flatMap((line) => {
     const columns = line.trim().split(/ +/, 10)
     const pid = owners.get(`socket:[${columns[9]}]`)
-    const port = Number.parseInt(columns[1]?.slice(-4) ?? '', 16)
-    return pid === undefined ? [] : { pid, port, isListening: columns[3] === LISTENING }
+    if (pid === undefined) return []
+    const [, local = '', remote = '', state] = columns
+    return { pid, port: portOf(local), remote, isListening: state === LISTENING }
   })
 }
 
 export function watchGroup(leader: number | undefined): ProcessGroup {
   const others = new Set<string>()
+  const listened = new Set<number>()
   const members = () =>
     namesIn('').flatMap((pid) => {
       if (!/^\d/.test(pid) || others.has(pid)) return []
@@ -81,6 +94,12 @@ export function watchGroup(leader: number | undefined): ProcessGroup {
     names: () => members().map(({ pid }) => nameOfProcess(pid)),
     isOffline: () => members().length > 0 && sockets().length === 0,
     listeningPorts: () => sockets().flatMap(({ port, isListening }) => (isListening ? port : [])),
+    peers() {
+      const all = sockets()
+      // A service that shuts down closes its listener before the connections of its callers.
+      for (const { port, isListening } of all) if (isListening) listened.add(port)
+      return all.flatMap(({ port, remote }) => (listened.has(port) ? [] : addressOf(remote)))
+    },
     ownerOf(port) {
       const socket = socketsOf(owners()).find((each) => each.port === port)
       return socket && nameOfProcess(socket.pid)

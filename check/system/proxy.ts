@@ -1,14 +1,32 @@
-/** A plain TCP proxy on loopback. It passes each chunk through a gate, and knows no protocol. */
+/** A TCP proxy on loopback. It passes each chunk through a gate. */
 
 import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, isIP, type Socket } from 'node:net'
 import { Transform } from 'node:stream'
+import { connect as connectTls } from 'node:tls'
 import { LOOPBACK } from '../../runtime/config/console.ts'
 import type { ProxyAction, ProxyGate, TcpProxy } from '../model/ports.ts'
 import type { ProxiedAddress } from './address.ts'
 
 const CONNECTIONS_MAX = 1_000
 const socketOptions = { allowHalfOpen: true, noDelay: true }
+
+/** PostgreSQL's SSLRequest. The server responds with S or N. */
+const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex')
+const DECLINED =
+  'The proxy has declined TLS, to read the statements. If the application needs TLS, add sslmode=require to'
+
+/** Does what a client does with `sslmode=prefer`, which checks no certificate. So nothing leaves the machine less protected. */
+async function withTlsIfOffered(server: Socket, host: string): Promise<Socket> {
+  server.write(SSL_REQUEST)
+  const [response] = await once(server.resume(), 'data')
+  if (String(response) !== 'S') return server
+  return connectTls({
+    socket: server,
+    rejectUnauthorized: false,
+    ...(!isIP(host) && { servername: host }),
+  })
+}
 
 type Endings = { disconnect(): void; respond(lastResponse: Buffer): void }
 
@@ -26,12 +44,17 @@ const through = (gate: ProxyGate | undefined, { disconnect, respond }: Endings) 
     },
   })
 
-export async function openProxy(name: string, { host, port, redirected }: ProxiedAddress) {
+export async function openProxy(
+  name: string,
+  { host, port, demandsTls, redirected }: ProxiedAddress,
+) {
   const sockets = new Set<Socket>()
   let failure: string | undefined
+  let hasDeclinedTls = false
   const proxy: TcpProxy = {
     name,
-    failure: () => failure,
+    port,
+    failure: () => failure ?? (hasDeclinedTls ? `${DECLINED} ${name}` : undefined),
     disconnectAll() {
       for (const each of sockets) each.destroy()
     },
@@ -54,7 +77,22 @@ export async function openProxy(name: string, { host, port, redirected }: Proxie
       each.on('error', disconnect).on('close', () => sockets.delete(each))
     }
     const gates = proxy.onConnection?.(client.remotePort ?? 0)
-    const requests = through(gates?.request, { disconnect, respond })
+    let isFirst = true
+    function request(bytes: Buffer): ReturnType<ProxyGate> {
+      const declines = isFirst && !demandsTls && bytes.equals(SSL_REQUEST)
+      isFirst = false
+      return declines ? declineTls().catch(() => 'disconnect') : (gates?.request(bytes) ?? bytes)
+    }
+    async function declineTls(): Promise<ProxyAction> {
+      hasDeclinedTls = true
+      requests.unpipe(server)
+      server.unpipe(responses)
+      const upstream = await withTlsIfOffered(server, host)
+      requests.pipe(upstream.on('error', disconnect)).pipe(responses)
+      client.write('N')
+      return Buffer.alloc(0)
+    }
+    const requests = through(request, { disconnect, respond })
     const responses = through(gates?.response, { disconnect, respond })
     function respond(lastResponse: Buffer): void {
       responses.unpipe(client)
@@ -67,8 +105,10 @@ export async function openProxy(name: string, { host, port, redirected }: Proxie
   })
   listener.maxConnections = CONNECTIONS_MAX
   await once(listener.listen(0, LOOPBACK), 'listening')
+  const ownPort = (listener.address() as AddressInfo).port
   return Object.assign(proxy, {
-    env: redirected((listener.address() as AddressInfo).port),
+    ownPort,
+    env: redirected(ownPort),
     close(): void {
       listener.close()
       proxy.disconnectAll()

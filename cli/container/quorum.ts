@@ -3,7 +3,7 @@ import { parseVoter } from '../../runtime/config/config.ts'
 import { misconfigured } from '../../runtime/config/config-error.ts'
 import { jaasLineOf } from '../../runtime/config/jaas.ts'
 import type { Address } from '../../transport/tcp/socket.ts'
-import { hostAndPort } from '../../transport/zookeeper/connection.ts'
+import { hostAndPort } from '../../util/ip-addresses.ts'
 import {
   commaSeparated,
   configNameOf,

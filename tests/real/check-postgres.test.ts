@@ -1,8 +1,10 @@
 /** The error response of `samsa check --proxy` leaves a PostgreSQL session as a real error does. */
 import { createRequire } from 'node:module'
+import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { skipUnless } from '../support/peers.ts'
+import { postgresPrograms, skipUnless } from '../support/peers.ts'
 import { startPostgres } from '../support/postgres.ts'
+import { run } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { rejectingProxy } from '../support/rejecting-proxy.ts'
 
@@ -42,11 +44,36 @@ if (skipUnless('postgresql')) {
       assert.is(await insert('o3'), '25P02', 'the transaction is aborted')
       assert.is(await outcomeOf('COMMIT'), 'ROLLBACK')
 
+      assert.is(await outcomeOf("BEGIN; INSERT INTO orders VALUES ('poison')"), '40P01')
+      assert.is(await insert('o4'), '25P02', 'a BEGIN in the same query has run')
+      assert.is(await outcomeOf('COMMIT'), 'ROLLBACK')
+
       assert.is(await outcomeOf('SELECT 1 / 0'), '22012', 'other errors stay as they are')
       assert.equal((await client.query('SELECT id FROM orders')).rows, [{ id: 'o1' }])
     } finally {
       await client.end()
       proxy.close()
+      await postgres.stop()
+    }
+  })
+
+  test('a client that only prefers TLS gets error responses, and the server still gets TLS', async () => {
+    const postgres = await startPostgres({ hasTls: true })
+    const url = await postgres.createDatabase('shop')
+    async function ask(query: string, sql: string) {
+      const proxy = await rejectingProxy(url + query)
+      return run(join(postgresPrograms()!, 'psql'), ['-XAtc', sql, proxy.address])
+        .then(String, String)
+        .finally(proxy.close)
+    }
+    try {
+      assert.match(await ask('', "SELECT 'poison'"), 'injected by samsa check')
+      assert.match(
+        await ask('', 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()'),
+        /^t$/m,
+      )
+      assert.match(await ask('?sslmode=require', "SELECT 'poison'"), /^poison$/m)
+    } finally {
       await postgres.stop()
     }
   })

@@ -2,9 +2,10 @@
 import { execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { chownSync, writeFileSync } from 'node:fs'
+import { chownSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { createAuthority } from './certificates.ts'
 import { temporaryFolder } from './folders.ts'
 import { until, within } from './hang.ts'
 import { postgresPrograms } from './peers.ts'
@@ -13,7 +14,7 @@ import { freePort } from './ports.ts'
 const run = promisify(execFile)
 const NOBODY = { uid: 65_534, gid: 65_534 }
 
-export async function startPostgres() {
+export async function startPostgres({ hasTls = false } = {}) {
   const program = (name: string) => join(postgresPrograms()!, name)
   const port = await freePort()
   const password = randomUUID()
@@ -28,7 +29,16 @@ export async function startPostgres() {
   const login = ['--username=postgres', '--auth=scram-sha-256', `--pwfile=${passwordFile}`]
   await run(program('initdb'), [...login, '--no-sync'], options)
   const address = ['--listen_addresses=127.0.0.1', `--port=${port}`, '--unix_socket_directories=']
-  const server = spawn(program('postgres'), [...address, '--fsync=off'], options)
+  if (hasTls) {
+    const authority = createAuthority()
+    const { keyFile, certFile } = authority.issue('DNS:localhost')
+    for (const [name, file] of Object.entries({ 'server.key': keyFile, 'server.crt': certFile })) {
+      writeFileSync(join(cwd, 'data', name), readFileSync(file), { mode: 0o600 })
+      if (user) chownSync(join(cwd, 'data', name), user.uid, user.gid)
+    }
+    authority.remove()
+  }
+  const server = spawn(program('postgres'), [...address, '--fsync=off', `--ssl=${hasTls}`], options)
   const closed = once(server, 'close')
   // After SIGKILL, its shared memory would stay allocated.
   const quit = () => server.kill('SIGQUIT')

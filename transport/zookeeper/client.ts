@@ -1,10 +1,11 @@
 /** A client of ZooKeeper: it finds a server, opens one session there, and never opens a second. */
 
+import { hostAndPort } from '../../util/ip-addresses.ts'
 import type { Timer, Timers } from '../../util/timers.ts'
 import type { Dial } from '../tcp/dial.ts'
 import type { Address } from '../tcp/socket.ts'
 import { authenticateByDigest, authenticateBySasl, type ZkCredentials } from './authentication.ts'
-import { hostAndPort, ZkConnection } from './connection.ts'
+import { ZkConnection } from './connection.ts'
 import {
   existsRequest,
   getAccess,

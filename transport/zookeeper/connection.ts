@@ -1,5 +1,7 @@
 /** One connection and its session. Responses come in the order of the requests. */
+
 import { errorMessage } from '../../util/error-message.ts'
+import { hostAndPort } from '../../util/ip-addresses.ts'
 import type { Timer, Timers } from '../../util/timers.ts'
 import type { ClientSocket, Dial } from '../tcp/dial.ts'
 import { failedSocket } from '../tcp/failed-socket.ts'
@@ -33,9 +35,6 @@ const PASSWORD_BYTES = 16
 /** Like ZooKeeper's own client, ping after a third of the session timeout, and give up after two. */
 const PINGS_PER_TIMEOUT = 3
 const SILENT_PINGS_MAX = 2
-
-export const hostAndPort = ({ host, port }: Address): string =>
-  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
 export class ZkConnection {
   readonly #name: string

@@ -5,8 +5,7 @@ import { hostname, networkInterfaces } from 'node:os'
 import { interBrokerListenerOf } from '../../../actors/config/config.ts'
 import type { NodeConfig } from '../../../runtime/config/types.ts'
 import { resolveHost } from '../../../runtime/system/own-name.ts'
-import { hostAndPort } from '../../../transport/zookeeper/connection.ts'
-import { isLoopback } from '../../../util/ip-addresses.ts'
+import { hostAndPort, isLoopback } from '../../../util/ip-addresses.ts'
 
 const FIRST_PORT = 9190
 const PORTS = 100

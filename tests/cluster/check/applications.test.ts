@@ -71,6 +71,16 @@ test('a bug is not hidden by the name of a topic, a slow retry, the latest offse
   assert.is(logged.findings[0]?.cause, 'ignored-error')
 })
 
+test('a new group that starts at the latest offset skips input, unless it has committed before', async () => {
+  const replay = 'kill-new-group:Fetch:1'
+  const [{ findings }] = await Promise.all([
+    check(['latest'], { replay }),
+    assertPasses([], { replay }),
+    assertPasses(['latest'], { replay }, { orders: { ...orders, groups: { billing: { 0: 0 } } } }),
+  ])
+  assert.equal([findings[0]?.kind, findings[0]?.cause], ['lost', 'starts-at-latest'])
+})
+
 test('a topic of the application is compared even if its name starts with __', async () => {
   const options = { replay: 'kill-before:Produce:2' }
   const { findings } = await check(['commits-first', 'underscores'], options, { __invoices: {} })

@@ -1,7 +1,7 @@
 /** `checkApplication` on services with databases, timers and callers. They mostly wait, so several run at once. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -36,7 +36,7 @@ function assertFinds(result: CheckResult, ...causes: string[]) {
 
 test('work that a timer does later is awaited, and the advice names the program at fault', async () => {
   const programs = { orders: shop('fills-box'), relay: shop('deletes-then-sends') }
-  const [outbox, inbox, byTimer, marks, stalls] = await Promise.all([
+  const [outbox, inbox, byTimer, marks, stalls, late] = await Promise.all([
     check({ programs, ...withRows, bail: true }),
     check(
       { command: shop('inbox'), ...withRows, replay: 'kill-before:OffsetCommit:1' },
@@ -45,6 +45,7 @@ test('work that a timer does later is awaited, and the advice names the program 
     check({ command: shop('commits-by-timer'), ...withRows, replay: 'pause:Fetch:1' }, { orders }),
     check({ command: shop('marks-then-sends'), before, bail: true }),
     check({ command: shop('retries-with-next'), replay: 'final-error:Produce:3' }),
+    check({ command: shop('retries-late'), replay: 'final-error:Produce:3' }),
   ])
   const { advice } = assertFinds(outbox, 'forgotten-before-send')
   assert.match(advice, process.platform === 'linux' ? /^relay sends/ : /sends/)
@@ -52,8 +53,8 @@ test('work that a timer does later is awaited, and the advice names the program 
   assert.match(String(inbox.coverage), /Not covered:.* failed \(empty without faults\).*--proxy/)
   assertFinds(byTimer, 'early-commit')
   assertFinds(marks, 'skipped-redelivery')
-  assertFinds(stalls)
-  assert.match(stalls.notes.join(), 'after final-error, billing was stuck for a while')
+  assert.match(assertFinds(stalls, 'stuck').subject, /^billing never writes .*o3/)
+  assertFinds(late)
 })
 
 async function checkApi(name: string, replay: string, more: CheckOptions = {}) {
@@ -70,14 +71,39 @@ async function checkApi(name: string, replay: string, more: CheckOptions = {}) {
   )
 }
 
-async function checkWithStore(name: string, replay: string) {
+async function checkWithStore(
+  name: string,
+  replay: string,
+  { isProxied = true, isIgnored = false } = {},
+) {
   const rows = new Set()
-  const store = createServer(({ url = '' }, response) => rows.add(url.slice(-2)) && response.end())
+  const store = name.includes('binary')
+    ? createTcpServer((socket) =>
+        socket
+          .on('error', () => {})
+          .on('data', ([table, id]) => {
+            if (table === 1) rows.add(`o${id}`)
+            socket.end(Buffer.of(0))
+          }),
+      )
+    : createServer(({ url = '' }, response) => {
+        if (url !== '/') rows.add(url.slice(-2))
+        response.end()
+      })
   await once(store.listen(0, '127.0.0.1'), 'listening')
-  const env = { STORE_URL: `http://127.0.0.1:${(store.address() as AddressInfo).port}` }
+  const { port } = store.address() as AddressInfo
+  const env = { STORE_URL: `http://127.0.0.1:${port}`, PRIMARY_URL: `http://127.0.0.1:${port}` }
   const database = { before: () => rows.clear(), result: () => [...rows].join('\n') }
   return check(
-    { command: shop(name), env, proxy: 'STORE_URL', replay, ...database },
+    {
+      command: shop(name),
+      env,
+
+      replay,
+      ...database,
+      proxy: isProxied ? 'STORE_URL' : [],
+      ignoreAddress: isIgnored ? `localhost:${port}` : [],
+    },
     { orders },
   ).finally(() => store.close())
 }
@@ -112,6 +138,35 @@ test('an error may go to the caller, but acknowledged or committed input must ar
   assertFinds(careful)
   assertFinds(acks, 'acks')
   assert.equal(acks.tried, ['kill-leader:Produce:2'], 'acks=1 suggests this fault')
+})
+
+test('a request gets faults whatever its bytes are, and a pass needs faults at each connection', async () => {
+  const [swallowing, careful, bypassing, unproxied, ignored, idle] = await Promise.all([
+    checkWithStore('swallows-binary-errors', 'outage:STORE_URL/1:2'),
+    checkWithStore('checks-binary-errors', 'outage:STORE_URL/1:2'),
+    checkWithStore('bypasses-proxy', 'kill-before:OffsetCommit:1'),
+    checkWithStore('checks-status', 'kill-before:OffsetCommit:1', { isProxied: false }),
+    checkWithStore('checks-status', 'kill-before:OffsetCommit:1', {
+      isProxied: false,
+      isIgnored: true,
+    }),
+    checkWithStore('bypasses-proxy', 'kill-before:OffsetCommit:1', { isIgnored: true }),
+  ])
+  assert.match(assertFinds(swallowing, 'ignored-error').steps.join(), 'breaks again at each retry')
+  assertFinds(careful)
+  assertFinds(ignored)
+  assert.match(
+    String(idle.reason),
+    'its result changes, but it sends nothing to the proxy of STORE_URL',
+  )
+  assert.equal([bypassing.verdict, idle.verdict], ['none', 'none'])
+  if (process.platform !== 'linux') return
+  assert.match(String(bypassing.reason), 'It may bypass the proxy of STORE_URL')
+  assert.is(unproxied.verdict, 'none')
+  assert.match(
+    String(unproxied.reason),
+    /Give --proxy STORE_URL\. .* --ignore-address 127.0.0.1:\d+$/,
+  )
 })
 
 test.run()

@@ -4,10 +4,11 @@
  */
 import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 
-const { SHOP_KAFKA, STORE_URL, PORT } = process.env
+const { SHOP_KAFKA, STORE_URL, PRIMARY_URL, PORT } = process.env
 const kafka = new Kafka({
   brokers: [SHOP_KAFKA],
   logLevel: logLevel.NOTHING,
@@ -18,10 +19,22 @@ const consumer = kafka.consumer({ groupId: 'billing' })
 const send = (id, acks = -1) =>
   producer.send({ topic: 'invoices', messages: [{ key: id, value: id }], acks })
 const store = (id) => fetch(`${STORE_URL}/rows/${id}`, { method: 'PUT' })
+
+/** A protocol without words. Like MongoDB's drivers, it repeats a request once if the connection breaks. */
+function storeInBinary(table, id) {
+  const attempt = () =>
+    new Promise((resolve, reject) => {
+      const socket = connect(new URL(STORE_URL).port, '127.0.0.1')
+      socket.on('data', resolve).on('error', reject).on('close', reject)
+      socket.write(Buffer.alloc(table * 50, Buffer.of(table, Number(id.slice(1)))))
+    })
+  return attempt().catch(attempt)
+}
+const exit = () => process.exit(1)
 const touch = (path) => writeFileSync(path, '')
 
 async function run(options) {
-  await consumer.subscribe({ topic: 'orders' })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   await consumer.run(options)
 }
 const consume = (work) => run({ eachMessage: async ({ message }) => work(String(message.value)) })
@@ -76,6 +89,18 @@ const services = {
   'swallows-errors': () => consume((id) => store(id).catch(() => {})),
   'ignores-status': () => consume((id) => store(id).catch(() => process.exit(1))),
   'checks-status': () => consume(async (id) => (await store(id)).ok || process.exit(1)),
+  'swallows-binary-errors': () =>
+    consume(async (id) => {
+      await storeInBinary(1, id).catch(() => {})
+      await storeInBinary(2, id).catch(exit)
+    }),
+  'checks-binary-errors': () => consume((id) => storeInBinary(1, id).catch(exit)),
+  /** Like the driver of a replica set, it only greets at the given address. */
+  async 'bypasses-proxy'() {
+    await fetch(STORE_URL)
+    await consume((id) => fetch(`${PRIMARY_URL}/rows/${id}`, { method: 'PUT' }))
+  },
+  'retries-late': () => consume((id) => send(id).catch(() => sleep(10_000).then(() => send(id)))),
   /** It repeats a failed send only when the next record comes. */
   'retries-with-next'() {
     const unsent = []

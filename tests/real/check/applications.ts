@@ -107,7 +107,7 @@ const loses = { kind: 'lost', expect: 'at-least-once' } as const
 const reorders = { kind: 'reordered', expect: 'at-least-once' } as const
 const duplicates = { kind: 'duplicated', expect: 'exactly-once' } as const
 
-/** Their sources are in `frameworks/`. All start at `latest`, which is their default. */
+/** Their sources are in `frameworks/`. Only Spring keeps its default of `latest`, because it commits that offset at once. */
 export const onFrameworks: Application[] = [
   { name: 'NestJS with an emit that is not awaited', ...nestjs('no-await', 'await') },
   { name: 'Spring Boot with a send that is not joined', ...spring('no-join', 'join') },

@@ -107,7 +107,13 @@ test('a pass needs each required fault, or another place of its series', () => {
 
 test('if each input causes two writes, a pass needs an error at both, and at each end', () => {
   const series = [{ name: 'Produce', api: 'Produce', count: 6 }]
-  const baseline = { series, acknowledged: 3, readers: new Map(), producers: new Map() }
+  const baseline = {
+    series,
+    acknowledged: 3,
+    readers: new Map(),
+    progress: new Map(),
+    producers: new Map(),
+  }
   const faults = planFaults({ settings: {}, programs: {} } as never, baseline as never)
   const errors = faults.filter(({ name, isRequired }) => name === 'final-error' && isRequired)
   assert.equal(
@@ -121,12 +127,22 @@ test('a pass needs an error response only where the proxy can give one, and name
     { name: 'DB/1', api: 'Proxy', count: 3, isRejectable: true },
     { name: 'REDIS/1', api: 'Proxy', count: 3 },
   ]
-  const baseline = { series, acknowledged: 3, readers: new Map(), producers: new Map() }
+  const baseline = {
+    series,
+    acknowledged: 3,
+    readers: new Map(),
+    progress: new Map(),
+    producers: new Map(),
+  }
   const check = { settings: {}, programs: { proxies: [{ name: 'DB' }, { name: 'REDIS' }] } }
   const faults = planFaults(check as never, baseline as never).filter((each) => each.isRequired)
   assert.equal(
     faults.flatMap(({ name, id }) => (name === 'error-response' ? id : [])),
     ['error-response:DB/1:2'],
+  )
+  assert.equal(
+    faults.flatMap(({ name, id }) => (name === 'outage' ? id : [])),
+    ['outage:REDIS/1:2'],
   )
   const right = { type: 'right', hasDuplicates: false } as const
   const coverage = coverageOf(
@@ -144,6 +160,7 @@ test('acks=1 gets three dead leaders, so that one missed loss is no pass', () =>
     series,
     acknowledged: 3,
     readers: new Map(),
+    progress: new Map(),
     producers: new Map([['orders', { acks: 1 }]]),
   }
   const faults = planFaults({ settings: {}, programs: {} } as never, baseline as never)

@@ -1,7 +1,7 @@
 /** The error responses of `--proxy`, with real sockets. `tests/real/check-postgres.test.ts` has a real database. */
 import { once } from 'node:events'
 import { Agent, createServer, type IncomingMessage, type RequestOptions, request } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -54,6 +54,18 @@ for (const [name, options, body] of cases) {
   })
 }
 
+test('a command for Redis gets an error, and is not carried out', async () => {
+  const server = createServer().listen(0, '127.0.0.1')
+  server.on('clientError', () => assert.unreachable('the command has arrived'))
+  await once(server, 'listening')
+  const proxy = await rejectingProxy(`127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const client = connect(Number(proxy.address.split(':')[1]), '127.0.0.1')
+  client.write('*2\r\n$4\r\nINCR\r\n$6\r\npoison\r\n')
+  assert.match(await text(client), /^-OOM .*\r\n$/)
+  proxy.close()
+  server.close()
+})
+
 function framed(type: string, body: string): Buffer {
   const bytes = Buffer.from(`${type}\0\0\0\0${body}`, 'latin1')
   bytes.writeInt32BE(4 + body.length, type.length)
@@ -70,7 +82,7 @@ test('a long statement that comes byte by byte is replaced whole, after TLS was 
   const passed = [...Buffer.concat([begin, insert, select])].map((byte) =>
     decoder.request(Buffer.of(byte)),
   )
-  const failing = framed('Q', 'samsa_check_fails_this_statement\0')
+  const failing = framed('Q', 'SELECT samsa_check_fails_this_statement\0')
   assert.ok(Buffer.concat(passed).equals(Buffer.concat([begin, failing, select])))
 })
 

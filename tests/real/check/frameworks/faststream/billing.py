@@ -19,7 +19,7 @@ invoices = broker.publisher("invoices")
 policy = {"default-ack": {}, "nack-on-error": {"ack_policy": AckPolicy.NACK_ON_ERROR}}[sys.argv[1]]
 
 
-@broker.subscriber("orders", group_id="billing", **policy)
+@broker.subscriber("orders", group_id="billing", auto_offset_reset="earliest", **policy)
 async def bill(order: Order, message: KafkaMessage) -> None:
     await invoices.publish({"order": order.id, "cents": order.cents}, key=message.raw_message.key)
 

@@ -43,6 +43,6 @@ class BillingModule {}
 
 const app = await NestFactory.createMicroservice<MicroserviceOptions>(BillingModule, {
   transport: Transport.KAFKA,
-  options: { client, consumer: { groupId: 'billing' } },
+  options: { client, consumer: { groupId: 'billing' }, subscribe: { fromBeginning: true } },
 })
 await app.listen()

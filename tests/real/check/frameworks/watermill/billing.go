@@ -37,8 +37,11 @@ func main() {
 	brokers := strings.Split(os.Getenv("KAFKA_BROKERS"), ",")
 	logger := watermill.NewStdLogger(false, false)
 
+	reading := kafka.DefaultSaramaSubscriberConfig()
+	reading.Consumer.Offsets.Initial = sarama.OffsetOldest
 	subscriber, err := kafka.NewSubscriber(kafka.SubscriberConfig{
 		Brokers: brokers, Unmarshaler: kafka.DefaultMarshaler{}, ConsumerGroup: "billing",
+		OverwriteSaramaConfig: reading,
 	}, logger)
 	must(err)
 
