@@ -1,4 +1,4 @@
-import { machineCertificate } from '../../testkit/security/certificate.ts'
+import { machineCertificate } from '../../runtime/system/certificates.ts'
 import { MACHINE_FILE, type MachineFile } from '../install/machine-files.ts'
 import type { FileChanges } from './changes.ts'
 import { adminProperties, firstUser, natsServerOn, nodeProperties } from './configs.ts'

@@ -1,7 +1,7 @@
 /** The options with which each kind of client connects to a secured test cluster. */
 import { jaasQuoted } from '../../runtime/config/jaas.ts'
 import type { SaslMechanismName } from '../../runtime/config/listeners.ts'
-import type { OwnCertificate } from './certificate.ts'
+import type { OwnCertificate } from '../../runtime/system/certificates.ts'
 
 /** `admin`, `client`, or a name in the option `users`. */
 export type ClusterUser = 'admin' | 'client' | (string & {})

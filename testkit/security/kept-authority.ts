@@ -2,8 +2,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { clusterAuthority, type OwnCertificate } from '../../runtime/system/certificates.ts'
 import { UserError } from '../../util/user-error.ts'
-import { clusterAuthority, type OwnCertificate } from './certificate.ts'
 import { replacePrivately } from './private-files.ts'
 import { AUTHORITY_FILE } from './restore.ts'
 

@@ -7,6 +7,7 @@ import { jaasQuoted } from '../../runtime/config/jaas.ts'
 import { listenerSecurityOf } from '../../runtime/config/listener-security.ts'
 import type { SaslMechanismName, SecurityProtocol } from '../../runtime/config/listeners.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
+import { createAuthority } from '../../runtime/system/certificates.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
 import { noSuch } from '../../util/shape.ts'
@@ -26,7 +27,6 @@ import {
   toRegistry,
   trustStoreOf,
 } from './access.ts'
-import { createAuthority } from './certificate.ts'
 import { keptAuthority } from './kept-authority.ts'
 import { KIT_USER } from './own-credentials.ts'
 import { type Addresses, hasExposedListener, isExposed } from './server-address.ts'

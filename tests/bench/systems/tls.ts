@@ -1,6 +1,7 @@
 /** Clusters whose clients use TLS. The nodes of both systems talk to each other without it. */
+
+import { createAuthority } from '../../../runtime/system/certificates.ts'
 import { keyStoreOf } from '../../../testkit/security/access.ts'
-import { createAuthority } from '../../../testkit/security/certificate.ts'
 
 const properties = {
   ...keyStoreOf(createAuthority().issue('broker')),

@@ -1,7 +1,7 @@
 /** The two NATS servers that a site already runs, with certificates from its own authority. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { machineCertificate, newKey, siteAuthority } from '../../../testkit/security/certificate.ts'
+import { machineCertificate, newKey, siteAuthority } from '../../../runtime/system/certificates.ts'
 import { until } from '../../support/hang.ts'
 import { blocksOf, type Site } from './site.ts'
 

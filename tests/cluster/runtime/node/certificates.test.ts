@@ -14,7 +14,7 @@ import {
   machineCertificate,
   newKey,
   siteAuthority,
-} from '../../../../testkit/security/certificate.ts'
+} from '../../../../runtime/system/certificates.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { openClient } from '../../../support/patient/client.ts'
 import { freePort } from '../../../support/ports.ts'

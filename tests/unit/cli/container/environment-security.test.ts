@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listenerSecurityOf } from '../../../../runtime/config/listener-security.ts'
-import { createAuthority } from '../../../../testkit/security/certificate.ts'
+import { createAuthority } from '../../../../runtime/system/certificates.ts'
 import { mount, newRoot, PLAIN, read, refusal, root, usersAt } from './variables.ts'
 
 const test = suite('security from the environment')
