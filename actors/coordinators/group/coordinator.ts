@@ -9,6 +9,7 @@ import { addGroupsToCensus } from './census.ts'
 import { describeClassicGroup } from './classic/describe-groups.ts'
 import { checkGroupId, classicProtocol } from './classic-protocol.ts'
 import { checkFetcher, commitOffsets, fetchOffsets } from './commit-offsets.ts'
+import { PROTOCOL_TYPE, readSubscription } from './consumer/embedded-protocol.ts'
 import { createGroupKinds } from './kinds.ts'
 import { groupShards } from './loading.ts'
 import { topicHashes } from './modern/topic-hashes.ts'
@@ -27,7 +28,7 @@ import {
   completeTransaction,
   confirmOffsets,
 } from './transactional-offsets.ts'
-import type { GroupCoordinator, GroupOverview } from './types.ts'
+import type { GroupCoordinator, GroupOverview, GroupToRebalance } from './types.ts'
 
 /** The time between checks whether a partition has finished loading. */
 const LOADING_RETRY_MS = 10
@@ -83,6 +84,29 @@ function* overview(env: GroupEnv, shards: GroupShard[]): Iterable<GroupOverview>
   }
 }
 
+function toRebalance(
+  env: GroupEnv,
+  shard: GroupShard,
+  groupId: string,
+): GroupToRebalance | undefined {
+  const group = shard.groups.get(groupId)
+  if (!group?.members.size) return undefined
+  const { forcedRebalance: forced, listed } = env.kindOf(group)
+  return {
+    type: group.type,
+    state: forced.isReconciling?.(group) ? 'Reconciling' : listed(group).groupState,
+    memberIds: [...group.members.keys()],
+    assignor: forced.assignor?.(group),
+    closedInstance: forced.closedInstance?.(group),
+    ownsPartitions(memberId) {
+      const metadata = forced.metadataOf?.(group, memberId, PROTOCOL_TYPE)
+      const owned = (metadata && readSubscription(metadata)?.ownedPartitions) ?? []
+      return owned.some(({ partitions }) => partitions.length > 0)
+    },
+    take: (step) => forced.take(shard, group, step),
+  }
+}
+
 export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinator {
   const { config, clock } = ports
   const { topic, env, kinds, onMetadata } = assemble(ports)
@@ -106,6 +130,7 @@ export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinato
     kinds,
     shardFor,
     partitionFor: topic.partitionFor,
+    toRebalance: (groupId) => toRebalance(env, shardFor(groupId), groupId),
     ...classicProtocol(kinds.classic.env),
     commitOffsets: (request, apiVersion) =>
       commitOffsets(env, shardFor(request.groupId), request, apiVersion),

@@ -15,7 +15,7 @@ import type { LeaveResult, LeavingMember } from './classic/leave-group.ts'
 import type { JoinOutcome, SyncOutcome } from './classic/members.ts'
 import type { FetchedOffset } from './commit-offsets.ts'
 import type { GroupKinds } from './kinds.ts'
-import type { OffsetFetcher } from './shard/group-kind.ts'
+import type { OffsetFetcher, RebalanceStep } from './shard/group-kind.ts'
 import type { ListedGroup } from './shard/namespace.ts'
 import type { CommitRequest, CommittedOffset, OffsetKey } from './shard/offsets.ts'
 import type { GroupShard, GroupType } from './shard/shard.ts'
@@ -27,6 +27,18 @@ export type GroupOverview = {
   state: string
   members: number
   offsets: Iterable<[OffsetKey, CommittedOffset]>
+}
+
+/** A group with members, for a test that forces its rebalance. `ForcedRebalance` explains the parts. */
+export type GroupToRebalance = {
+  type: GroupType
+  state: string
+  memberIds: string[]
+  assignor: string | null | undefined
+  closedInstance: string | null | undefined
+  /** Whether a classic member has said at its last join that it owns partitions. */
+  ownsPartitions(memberId: string): boolean
+  take(step: RebalanceStep): void
 }
 
 /**
@@ -42,6 +54,8 @@ export type GroupCoordinator = {
   /** The partition of `__consumer_offsets` that a group belongs to. */
   partitionFor(groupId: string): number
   shardFor(groupId: string): GroupShard
+  /** Undefined if the group has no members. */
+  toRebalance(groupId: string): GroupToRebalance | undefined
   /**
    * The four kinds of groups. Each has the methods for its own APIs, such as
    * ConsumerGroupHeartbeat.

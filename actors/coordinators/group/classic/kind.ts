@@ -3,6 +3,7 @@
  *
  * Source: KIP-62, 134, 345, 394; the classic protocol in GroupMetadataManager of Kafka 4.4.
  */
+
 import { GroupMetadataKey } from '../../../../transport/messages/records/classic-group.ts'
 import type { GroupEnv } from '../shard/environment.ts'
 import type { GroupKind } from '../shard/group-kind.ts'
@@ -15,6 +16,9 @@ import { groupTombstone, readGroupRecord } from './records.ts'
 
 export function classicGroups(common: GroupEnv): GroupKind<ClassicGroup> & { env: ClassicEnv } {
   const env = hostGroups(common)
+  /** This event starts a rebalance, although no member has left. */
+  const rejoin = (scope: Parameters<ClassicEnv['sendEvent']>[0]) =>
+    env.sendEvent(scope, { type: 'LeaveGroup', roster: memberCounts(scope.group) })
   return {
     env,
     recordTypes: [GroupMetadataKey.key],
@@ -26,15 +30,21 @@ export function classicGroups(common: GroupEnv): GroupKind<ClassicGroup> & { env
     resume(shard, group) {
       if (group.members.size === 0) return
       env.resume(group)
-      // A group without a leader was downgraded from a consumer group, and still needs a rebalance. The
-      // `LeaveGroup` event starts one, although no member has left.
-      if (group.leaderId === null)
-        env.sendEvent({ shard, group }, { type: 'LeaveGroup', roster: memberCounts(group) })
+      // A group without a leader was downgraded from a consumer group, and still needs a rebalance.
+      if (group.leaderId === null) rejoin({ shard, group })
     },
     stop: (shard, group) => env.stop({ shard, group }),
     listed: ({ protocolType, state }) => ({ protocolType: protocolType ?? '', groupState: state }),
     isEmpty: ({ state }) => state === 'Empty',
     tombstones: ({ groupId }) => [groupTombstone(groupId)],
     offsets: offsetRules(env),
+    forcedRebalance: {
+      take: (shard, group) => rejoin({ shard, group }),
+      assignor: ({ protocolName }) => protocolName,
+      metadataOf: ({ members, protocolType, protocolName }, memberId, type) =>
+        protocolType === type
+          ? members.get(memberId)?.protocols.find(({ name }) => name === protocolName)?.metadata
+          : undefined,
+    },
   }
 }

@@ -119,6 +119,21 @@ export function storeTargets<Target>(
   }
 }
 
+/** A plan that gives every member the same target. */
+export const planForAll = <Target>(
+  { members }: { members: ReadonlyMap<string, unknown> },
+  epoch: number,
+  target: Target,
+  recordOf: (memberId: string) => NewTarget<Target>['record'],
+): TargetPlan<Target> => ({
+  epoch,
+  changed: Array.from(members.keys(), (memberId) => ({
+    memberId,
+    target,
+    record: recordOf(memberId),
+  })),
+})
+
 /**
  * Discards the running computation. Call this when a static member gets a new member id, because
  * the computation uses the old id.

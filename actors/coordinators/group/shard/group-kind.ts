@@ -25,8 +25,28 @@ export type GroupKind<G> = {
   /** Deletes the group's state at the share coordinators. If that succeeds, it calls `remove`. */
   deleteWithState?(shard: GroupShard, group: G, remove: () => void): Promise<void>
   onMetadata?: MetadataListener
+  forcedRebalance: ForcedRebalance<G>
   /** Absent if the groups commit no offsets. Such groups never expire. */
   offsets?: OffsetRules<G>
+}
+
+/**
+ * Members of the newer kinds would not notice a new epoch alone, because their assignors are sticky. So `revoke` gives
+ * them an empty target assignment, and `assign` one from the assignor. A classic group rejoins at both steps.
+ */
+export type RebalanceStep = 'revoke' | 'assign'
+
+/** Lets a test make every member give up its partitions. Kafka has no such operation. */
+export type ForcedRebalance<G> = {
+  take(shard: GroupShard, group: G, step: RebalanceStep): void
+  /** Whether a member lags, although the group is listed as stable. */
+  isReconciling?(group: G): boolean
+  /** The instance id of a static member that has closed, and still has its session. */
+  closedInstance?(group: G): string | null | undefined
+  /** For groups whose leader assigns the partitions. */
+  assignor?(group: G): string | null
+  /** What a member has sent to that assignor at its last join, if the group has this protocol type. */
+  metadataOf?(group: G, memberId: string, protocolType: string): Buffer | undefined
 }
 
 export type CommitCall = { apiVersion: number; isTransactional: boolean }

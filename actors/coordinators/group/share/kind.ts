@@ -2,17 +2,25 @@
 
 import type { SlicedTask } from '../../base/shard.ts'
 import { listOfTarget } from '../consumer/partitions.ts'
+import { dropPlan, planForAll, storeTargets } from '../modern/target-assignment.ts'
 import type { GroupEnv } from '../shard/environment.ts'
 import type { GroupKind } from '../shard/group-kind.ts'
 import { inHashOrder } from '../shard/hash-order.ts'
 import { existingGroup, findGroup, isOfType } from '../shard/namespace.ts'
 import type { GroupShard } from '../shard/shard.ts'
-import { changeInBackground, onceCommitted } from '../shard/transact.ts'
-import { type ShareGroup, shareGroupState } from './group.ts'
+import { changeInBackground, changeNow, onceCommitted } from '../shard/transact.ts'
+import { raiseEpoch } from './assignment.ts'
+import { noShareAssignment, type ShareGroup, shareGroupState } from './group.ts'
 import { renewShareSession, type ShareHeartbeat, shareHeartbeat } from './heartbeat.ts'
 import { sendEvent, shareGroupChart } from './host.ts'
 import { alterShareOffsets, deleteShareOffsets, deleteWithState } from './offsets.ts'
-import { replayShareRecord, shareGroupTombstones, shareRecordTypes } from './records.ts'
+import {
+  replayShareRecord,
+  shareGroupTombstones,
+  shareRecordTypes,
+  shareTargetEpochRecord,
+  shareTargetRecord,
+} from './records.ts'
 import { ASSIGNOR_NAME } from './simple-assignor.ts'
 import { forgetTopics, type StartOffsets } from './state.ts'
 
@@ -32,6 +40,24 @@ export function shareGroups(env: GroupEnv) {
     listed: (group) => ({ protocolType: 'share', groupState: shareGroupState(group) }),
     isEmpty: ({ members }) => members.size === 0,
     tombstones: shareGroupTombstones,
+    forcedRebalance: {
+      take: (shard, group, step) =>
+        changeNow(shard, group.groupId, (change) => {
+          const scope = { env, shard, group, change }
+          raiseEpoch(scope, change)
+          if (step === 'assign') return
+          const plan = planForAll(group, group.epoch, noShareAssignment, (id) =>
+            shareTargetRecord(group, id, noShareAssignment),
+          )
+          dropPlan(scope)
+          storeTargets(scope, plan)
+          change.assign(group, { assignmentEpoch: group.epoch })
+          change.write(shareTargetEpochRecord(group))
+        }),
+      // Kafka calls a share group stable whenever it has members.
+      isReconciling: ({ members, epoch }) =>
+        members.values().some(({ memberEpoch }) => memberEpoch < epoch),
+    },
     deleteWithState: (shard, group, remove) => deleteWithState({ env, shard, group }, remove),
     onMetadata(_, { deletedTopics }) {
       if (deletedTopics.size > 0) env.inSlices((shard) => forgetDeletedTopics(env, shard))

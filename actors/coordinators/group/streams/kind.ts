@@ -1,6 +1,8 @@
 /** Streams groups (KIP-1071): the coordinator assigns the tasks of a Kafka Streams application. */
 
+import { STATIC_LEAVE_EPOCH } from '../consumer/group.ts'
 import { memberEpochOffsets } from '../modern/member-epochs.ts'
+import { dropPlan, planForAll } from '../modern/target-assignment.ts'
 import type { GroupEnv } from '../shard/environment.ts'
 import type { GroupKind } from '../shard/group-kind.ts'
 import { existingGroup } from '../shard/namespace.ts'
@@ -11,6 +13,7 @@ import {
   addHolder,
   type DescriptionUpdate,
   groupState,
+  isTopologyReady,
   type StreamsGroup,
   type StreamsMember,
   type StreamsScope,
@@ -19,10 +22,15 @@ import { streamsHeartbeat } from './heartbeat.ts'
 import type { TopicCreator } from './internal-topics.ts'
 import { renewStreamsSession, watchRevocation } from './members.ts'
 import { activeSince } from './reconcile.ts'
-import { replayStreamsRecord, streamsGroupTombstones, streamsRecordTypes } from './records.ts'
+import {
+  replayStreamsRecord,
+  streamsGroupTombstones,
+  streamsRecordTypes,
+  streamsTargetRecord,
+} from './records.ts'
 import type { StreamsHeartbeat } from './request.ts'
 import { progressEvent, sendToStreamsGroup } from './target.ts'
-import { taskId } from './tasks.ts'
+import { type Tasks, taskId } from './tasks.ts'
 import { sourceTopicsOf } from './topology.ts'
 
 export function streamsGroups(env: GroupEnv) {
@@ -36,6 +44,29 @@ export function streamsGroups(env: GroupEnv) {
     listed: (group) => ({ protocolType: 'streams', groupState: groupState(group) }),
     isEmpty: ({ members }) => members.size === 0,
     tombstones: streamsGroupTombstones,
+    forcedRebalance: {
+      take: (shard, group, step) =>
+        changeNow(shard, group.groupId, (change) => {
+          const scope = { env, shard, group, change }
+          sendToStreamsGroup(scope, {
+            type: 'groupChanged',
+            isTopologyReady: isTopologyReady(group, group.metadata),
+          })
+          if (step === 'assign') return
+          const { epoch } = group.metadata
+          const none: Tasks = new Map()
+          const plan = planForAll(group, epoch, none, (id) => streamsTargetRecord(group, id, none))
+          dropPlan(scope)
+          sendToStreamsGroup(
+            scope,
+            { type: 'assignmentDue', groupEpoch: epoch, assignmentEpoch: epoch },
+            { plan },
+          )
+        }),
+      closedInstance: ({ members }) =>
+        members.values().find(({ memberEpoch }) => memberEpoch === STATIC_LEAVE_EPOCH)?.metadata
+          .instanceId,
+    },
     offsets: memberEpochOffsets<StreamsGroup, StreamsMember>({
       subscribedTopics: ({ members, topology }) =>
         new Set(members.size === 0 ? [] : topology?.subtopologies.flatMap(sourceTopicsOf)),
