@@ -22,7 +22,7 @@ type Ports = {
 
 const needs = ['Cluster:Alter', 'Cluster:ClusterAction'] as const
 /** Each of these adds one more fault, while the others replace or end one. */
-const accumulating = ['fault', 'cut', 'delay', 'lose', 'limit']
+const accumulating: readonly Control['call'][] = ['fault', 'cut', 'delay', 'lose', 'limit']
 const nothing = () => options({})
 
 /** A call that answers with nothing when its work is done. */

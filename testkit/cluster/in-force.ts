@@ -9,43 +9,47 @@ import { codeOf, sentenceOf } from './console-controls.ts'
 type Lasting = Exclude<KitOperation, { call: 'release' | 'remove' }>
 type Entry = { operation: Lasting; shown: InForce; isReleased?: boolean }
 
-const ofNode = ['kill', 'stop', 'freeze', 'failed']
-const ofDisk = ['disk.full', 'disk.fail', 'disk.slow']
-const ofNetwork = ['partition', 'cut', 'delay', 'lose', 'limit']
+type Call = Lasting['call']
 
-/** An operation ends these others, if they concern the same node or none. */
-const ends: Partial<Record<KitOperation['call'], readonly string[]>> = {
-  kill: ofNode,
-  stop: ofNode,
-  failed: ofNode,
-  start: ofNode,
-  thaw: ['freeze'],
-  'disk.heal': ofDisk,
-  'disk.full': ['disk.full'],
-  'disk.slow': ['disk.slow'],
-  heal: ofNetwork,
-  partition: ['partition'],
-  clearFaults: ['fault'],
-  reset: ['advance'],
-  removeBroker: [...ofNode, ...ofDisk],
-  removeController: [...ofNode, ...ofDisk],
+const ofNode: readonly Call[] = ['kill', 'stop', 'freeze', 'failed']
+const ofDisk: readonly Call[] = ['disk.full', 'disk.fail', 'disk.slow']
+const ofNetwork: readonly Call[] = ['partition', 'cut', 'delay', 'lose', 'limit']
+
+type Row = {
+  mark: MarkEvent['what']
+  /** It stays in force until another operation ends it. */
+  lasts: boolean
+  /** It ends these others, if they concern the same node or none. */
+  ends?: readonly Call[]
 }
 
-const lasting = [...ofNode, ...ofDisk, ...ofNetwork, 'fault', 'advance']
-
-const markKinds: Partial<Record<KitOperation['call'], MarkEvent['what']>> = {
-  kill: 'kill',
-  failed: 'kill',
-  stop: 'stop',
-  removeBroker: 'stop',
-  start: 'start',
-  freeze: 'freeze',
-  thaw: 'thaw',
-  heal: 'heal',
-  'disk.heal': 'heal',
-  clearFaults: 'heal',
-  reset: 'heal',
-  removeController: 'stop',
+const operations: Record<Call, Row> = {
+  kill: { mark: 'kill', lasts: true, ends: ofNode },
+  failed: { mark: 'kill', lasts: true, ends: ofNode },
+  stop: { mark: 'stop', lasts: true, ends: ofNode },
+  start: { mark: 'start', lasts: false, ends: ofNode },
+  freeze: { mark: 'freeze', lasts: true },
+  thaw: { mark: 'thaw', lasts: false, ends: ['freeze'] },
+  'disk.full': { mark: 'fault', lasts: true, ends: ['disk.full'] },
+  'disk.fail': { mark: 'fault', lasts: true },
+  'disk.slow': { mark: 'fault', lasts: true, ends: ['disk.slow'] },
+  'disk.heal': { mark: 'heal', lasts: false, ends: ofDisk },
+  partition: { mark: 'fault', lasts: true, ends: ['partition'] },
+  cut: { mark: 'fault', lasts: true },
+  delay: { mark: 'fault', lasts: true },
+  lose: { mark: 'fault', lasts: true },
+  limit: { mark: 'fault', lasts: true },
+  heal: { mark: 'heal', lasts: false, ends: ofNetwork },
+  fault: { mark: 'fault', lasts: true },
+  clearFaults: { mark: 'heal', lasts: false, ends: ['fault'] },
+  advance: { mark: 'fault', lasts: true },
+  reset: { mark: 'heal', lasts: false, ends: ['advance'] },
+  moveLeader: { mark: 'fault', lasts: false },
+  moveCoordinator: { mark: 'fault', lasts: false },
+  addBroker: { mark: 'fault', lasts: false },
+  addController: { mark: 'fault', lasts: false },
+  removeBroker: { mark: 'stop', lasts: false, ends: [...ofNode, ...ofDisk] },
+  removeController: { mark: 'stop', lasts: false, ends: [...ofNode, ...ofDisk] },
 }
 
 const nodeOf = (operation: KitOperation): number =>
@@ -96,6 +100,7 @@ export function followOperations(mark: LocalObserver['mark'], isAlive: (node: nu
 
   function noteOther(operation: Lasting): void {
     const { call } = operation
+    const { mark: what, lasts, ends } = operations[call]
     const node = nodeOf(operation)
     const isDown = () =>
       !isAlive(node) &&
@@ -103,17 +108,15 @@ export function followOperations(mark: LocalObserver['mark'], isAlive: (node: nu
     if ((call === 'kill' || call === 'stop') && isDown()) return
     const before = entries.length
     entries = entries.filter(
-      ({ operation: old }) => !(ends[call]?.includes(old.call) && nodeOf(old) === node),
+      ({ operation: old }) => !(ends?.includes(old.call) && nodeOf(old) === node),
     )
-    const what = markKinds[call] ?? 'fault'
     // A reset heals every disk, including those without a fault.
     if (what === 'heal' && call !== 'reset' && entries.length === before) return
     const words =
       operation.call === 'failed'
         ? { text: `Node ${node} has failed: ${operation.why.message}` }
         : { text: sentenceOf(operation), code: codeOf(operation) }
-    if (lasting.includes(call))
-      entries.push({ operation, shown: { id: ++lastId, ...words, ...endOf(operation) } })
+    if (lasts) entries.push({ operation, shown: { id: ++lastId, ...words, ...endOf(operation) } })
     mark(node, what, words.text)
   }
 
@@ -122,8 +125,8 @@ export function followOperations(mark: LocalObserver['mark'], isAlive: (node: nu
       operation.call === 'release' || operation.call === 'remove'
         ? noteEnd(operation)
         : noteOther(operation),
-    count: (calls: readonly string[] = lasting): number =>
-      entries.filter(({ operation }) => calls.includes(operation.call)).length,
+    count: (calls?: readonly Call[]): number =>
+      entries.filter(({ operation }) => calls?.includes(operation.call) ?? true).length,
     endings: (): Control[] => entries.flatMap(({ shown }) => shown.endedBy ?? []),
     /** The newest ones, the oldest of them first. */
     list: (): InForce[] => entries.slice(-IN_FORCE_MAX).map(withHits),

@@ -75,14 +75,18 @@ function checkEffect(effect: FaultEffect): void {
     reject(`${lost} has no effect together with ${cause}; leave one of them out`)
 }
 
-const FIELDS_FOR_REGISTRY = [
-  ...['registry', 'times', 'nth', 'chance'],
-  ...['httpError', 'disconnect', 'hold', 'delayMs', 'silent', 'after'],
-]
+/** Whether a field has a meaning in a fault of the Schema Registry. */
+const isForRegistry: Record<keyof FaultMatch | keyof FaultEffect, boolean> = {
+  ...{ registry: true, times: true, nth: true, chance: true },
+  ...{ api: false, topic: false, partition: false, group: false, clientId: false },
+  ...{ transactionalId: false, node: false, when: false },
+  ...{ httpError: true, disconnect: true, hold: true, delayMs: true, silent: true, after: true },
+  ...{ error: false, throttleMs: false, answer: false },
+}
 
 function checkForRegistry(match: FaultMatch, effect: FaultEffect): void {
   for (const [name, value] of Object.entries({ ...match, ...effect })) {
-    if (value === undefined || FIELDS_FOR_REGISTRY.includes(name)) continue
+    if (value === undefined || isForRegistry[name as keyof typeof isForRegistry]) continue
     const advice = name === 'error' ? 'use httpError' : 'leave it out'
     reject(`${name} has no meaning together with registry; ${advice}`)
   }

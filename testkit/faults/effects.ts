@@ -166,15 +166,15 @@ function occurrences() {
 export function describeEffect(effect: FaultEffect): string {
   const { error, httpError, disconnect, hold, delayMs, silent, after, throttleMs, answer } = effect
   const waiting = after ? 'the response' : 'the request'
-  const parts = [
-    delayMs && `delays ${waiting} by ${delayMs} ms`,
-    hold && `holds ${waiting} until it is released`,
-    error && `returns ${error}${after ? ', although the broker has done the work' : ''}`,
-    httpError && `returns ${httpError}${after ? ', although the work is done' : ''}`,
-    disconnect && `closes the connection ${disconnect} the broker does the work`,
-    silent && 'never responds',
-    throttleMs && `throttles the client for ${throttleMs} ms`,
-    answer && 'changes the response',
-  ]
-  return parts.filter(Boolean).join(' and ') || 'changes nothing'
+  const parts: Record<Exclude<keyof FaultEffect, 'after'>, unknown> = {
+    delayMs: delayMs && `delays ${waiting} by ${delayMs} ms`,
+    hold: hold && `holds ${waiting} until it is released`,
+    error: error && `returns ${error}${after ? ', although the broker has done the work' : ''}`,
+    httpError: httpError && `returns ${httpError}${after ? ', although the work is done' : ''}`,
+    disconnect: disconnect && `closes the connection ${disconnect} the broker does the work`,
+    silent: silent && 'never responds',
+    throttleMs: throttleMs && `throttles the client for ${throttleMs} ms`,
+    answer: answer && 'changes the response',
+  }
+  return Object.values(parts).filter(Boolean).join(' and ') || 'changes nothing'
 }
