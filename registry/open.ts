@@ -69,7 +69,9 @@ function guardsOf({ addresses, brokers, warn }: OpenPorts) {
 export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
   const { addresses, warn, intercept = (_request, handle) => handle() } = ports
   const { askerOf, forgetLogins, tls } = guardsOf(ports)
-  const registry = createRegistry({ clusterId: ports.brokers.node().clusterId, ...ports })
+  const { clusterId, node } = ports.brokers.node()
+  const validatesNewSchemas = node.config.bool('schema.registry.validate.new.schemas')
+  const registry = createRegistry({ clusterId, validatesNewSchemas, ...ports })
 
   async function serve(exchange: HttpExchange): Promise<void> {
     const { request: http, response, share } = exchange

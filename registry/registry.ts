@@ -25,6 +25,7 @@ import {
 
 export type RegistryPorts = SchemaLogPorts & {
   clusterId?: string
+  validatesNewSchemas?: boolean
   /** No other registry writes to the topic, so the state stays current while the topic cannot be read. */
   isOnlyWriter?: boolean
   /** The simulation brings parsers that are loaded already, since an import takes real time. */
@@ -166,7 +167,7 @@ function openStore(ports: RegistryPorts) {
 export function createRegistry(ports: RegistryPorts): SchemaRegistry {
   const { caughtUp, readInBackground, close, ...store } = openStore(ports)
   const { state } = store
-  const { clusterId } = ports
+  const { clusterId, validatesNewSchemas } = ports
 
   async function respond(request: RegistryRequest, asker: Caller) {
     const { user, isConfirmed, takesNewFields = true } = asker
@@ -186,6 +187,7 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
       body,
       access: rights,
       clusterId,
+      validatesNewSchemas,
       takesNewFields,
     })
     if (result === undefined) return { status: 204, body: undefined }

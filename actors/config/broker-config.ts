@@ -4,11 +4,13 @@
  * Errors are INVALID_REQUEST, unlike those for topics. Unknown names are accepted, since plug-ins
  * may know them.
  */
+
 import { KafkaError, reject } from '../../transport/protocol/errors.ts'
 import { checkBrokerRules, withValues } from './broker-rules.ts'
 import type { Config } from './config.ts'
 import { brokerConfigDefinition, overriddenBy, samsaDefinitions } from './definitions.ts'
 import { layeredConfig } from './layered-config.ts'
+import { AS_KAFKA_3, withOlderBound } from './of-kafka-3.ts'
 import type { ConfigDefinition } from './types.ts'
 import { checkedValue, holdsPrivateKey } from './validation.ts'
 
@@ -116,7 +118,7 @@ export function validateBrokerConfigs(
           `${name}: the value is a private key; save it in a file, and name that file here`,
         )
       }
-      checkedValue(definition, value)
+      checkedValue(withOlderBound(definition, config.bool(AS_KAFKA_3)), value)
     }
     checkTogether(values, config)
   })

@@ -19,6 +19,7 @@ import {
   topicDefinitions,
 } from './definitions.ts'
 import type { NodeConfigName } from './names.ts'
+import { AS_KAFKA_3, removedTopicConfigs } from './of-kafka-3.ts'
 import { asParsed } from './spelling.ts'
 import { inheritedTopicConfig } from './topic-config.ts'
 import type { ConfigDefinition, ConfigType } from './types.ts'
@@ -113,6 +114,8 @@ export function topicConfigDescriber(
     const known: DescribedConfig = { ...resourceConfig(name, type, synonyms), value }
     return { known, type, isShownUnset: described(definition) }
   })
+  for (const [name, { type }] of config.bool(AS_KAFKA_3) ? removedTopicConfigs : [])
+    inherited.push({ known: resourceConfig(name, type, []), type, isShownUnset: false })
   return (overrides) =>
     inherited.flatMap(({ known, type, isShownUnset }) => {
       const { name, synonyms } = known

@@ -11,6 +11,7 @@ import type { LogConfig } from '../ports/partition-log.ts'
 import type { Config } from './config.ts'
 import { topicConfigDefinition } from './definitions.ts'
 import type { NodeConfigName, TopicConfigName } from './names.ts'
+import { AS_KAFKA_3, withOlderBound, withoutRemoved } from './of-kafka-3.ts'
 import type { ConfigDefinition } from './types.ts'
 import { checkedValue, type ParsedValue, parseValue } from './validation.ts'
 
@@ -67,11 +68,18 @@ export function inheritedTopicConfig(config: Config, name: string): string | nul
  * other.
  *
  * @param overrides - all overrides that the topic would have
+ * @param isMigrating - brokers in ZooKeeper mode may still run
  * @throws KafkaError INVALID_CONFIG
  */
-export function validateTopicConfigs(config: Config, overrides: Overrides): void {
+export function validateTopicConfigs(
+  config: Config,
+  overrides: Overrides,
+  isMigrating = false,
+): void {
+  const isKafka3 = config.bool(AS_KAFKA_3)
   const values = new Map<string, ParsedValue>()
-  for (const [name, text] of overrides) values.set(name, checkedValue(definitionOf(name), text))
+  for (const [name, text] of isKafka3 || isMigrating ? withoutRemoved(overrides) : overrides)
+    values.set(name, checkedValue(withOlderBound(definitionOf(name), isKafka3), text))
   if (values.get('remote.storage.enable') === true) {
     reject('INVALID_CONFIG', 'remote.storage.enable: tiered storage is not offered')
   }
@@ -118,6 +126,13 @@ export function effectiveTopicConfig(config: Config, overrides: Overrides): LogC
   const int = (name: TopicConfigName<'int'>) => effective(config, overrides, name) as number
   const value = <T>(name: TopicConfigName) => effective(config, overrides, name) as T
   const compressionType = value<LogConfig['compressionType']>('compression.type')
+  // In Kafka 3.9, the older name applies where the newer ones set no limit.
+  const differenceMs =
+    config.bool(AS_KAFKA_3) && overrides.get('message.timestamp.difference.max.ms')
+  const timestampLimit = (name: TopicConfigName<'int'>) =>
+    differenceMs && int(name) >= Number.MAX_SAFE_INTEGER
+      ? Math.min(int(name), Number(differenceMs))
+      : int(name)
   const hasLevel =
     compressionType === 'gzip' || compressionType === 'lz4' || compressionType === 'zstd'
   return {
@@ -132,8 +147,8 @@ export function effectiveTopicConfig(config: Config, overrides: Overrides): LogC
     maxDecompressedMessageBytes: int('max.decompressed.message.bytes'),
     cleanupPolicy: value<LogConfig['cleanupPolicy']>('cleanup.policy'),
     messageTimestampType: value<LogConfig['messageTimestampType']>('message.timestamp.type'),
-    messageTimestampBeforeMaxMs: int('message.timestamp.before.max.ms'),
-    messageTimestampAfterMaxMs: int('message.timestamp.after.max.ms'),
+    messageTimestampBeforeMaxMs: timestampLimit('message.timestamp.before.max.ms'),
+    messageTimestampAfterMaxMs: timestampLimit('message.timestamp.after.max.ms'),
     compressionType,
     compressionLevel: hasLevel ? int(`compression.${compressionType}.level`) : undefined,
     fileDeleteDelayMs: int('file.delete.delay.ms'),

@@ -35,7 +35,6 @@ import { type ClusterState, type Decision, noSuchTopic } from './cluster.ts'
 import { checkCordonedLogDirs } from './cordoned.ts'
 import { checkMinIsrChange, clearingRecords } from './min-isr.ts'
 import { checkStorable } from './zk-storable.ts'
-import { withoutZkModeConfigs } from './zk-topic-configs.ts'
 
 type Resource = { resourceType: number; resourceName: string }
 type Altered = Response<typeof AlterConfigs>['responses']
@@ -248,7 +247,9 @@ function validate(cluster: ClusterState, of: ConfigResource, after: Values): voi
     }
   }
   match(of.type)
-    .with('topic', () => validateTopicConfigs(config, withoutZkModeConfigs(cluster, after)))
+    .with('topic', () =>
+      validateTopicConfigs(config, after, cluster.image.zkMigrationState() === 'migration'),
+    )
     .with('broker', () => validateBrokerConfigs(after, of.name === '', config))
     .with('group', () => validateGroupConfigs(config, after))
     .with('client-metrics', () => validateClientMetrics(after))

@@ -29,7 +29,6 @@ import { takesReplicas, uncordonedBrokers } from './cordoned.ts'
 import { RECOVERED } from './partition-change.ts'
 import { placeReplicas } from './replica-placer.ts'
 import { checkStorable } from './zk-storable.ts'
-import { withoutZkModeConfigs } from './zk-topic-configs.ts'
 
 type CreatableTopic = Request<typeof CreateTopics>['topics'][number]
 export type CreatedTopic = Response<typeof CreateTopics>['topics'][number]
@@ -133,7 +132,7 @@ function createTopic(
         reject('INVALID_CONFIG', `Null value not supported for topic configs: ${config.name}`),
     ]),
   )
-  validateTopicConfigs(cluster.config, withoutZkModeConfigs(cluster, overrides))
+  validateTopicConfigs(cluster.config, overrides, cluster.image.zkMigrationState() === 'migration')
   const replicaLists =
     topic.assignments.length > 0
       ? manualAssignment(cluster, topic)

@@ -3,16 +3,26 @@ import type { Incompatibility } from '../../runtime/schema-formats/model/schema.
 import type { SchemaContent } from '../state/content.ts'
 import { DEFAULT_LEVEL, type RegistryConfig } from '../state/settings.ts'
 import type { StoredVersion } from '../state/versions.ts'
-import type { Canonical } from './lookup.ts'
+import type { Canonical, Registry } from './lookup.ts'
 import { orInvalid, type Parse, parsedOrWhyNot } from './parser.ts'
 
 const MESSAGES_MAX = 100
+const AS_CONFLUENT_7 =
+  ' To accept it as Confluent 7 does, give Samsa the configuration schema.registry.validate.new.schemas=false, or PUT {"validateNewSchemas": false} to /config.'
 
 /** A new schema must meet rules that stored ones need not, such as defaults of the right type. */
-export function checkNewSchema({ parsed }: Canonical, config: RegistryConfig): void {
-  const { validateNewSchemas = true, validateFields } = config
+export function checkNewSchema(
+  { validatesNewSchemas = true }: Registry,
+  { parsed }: Canonical,
+  config: RegistryConfig,
+): void {
+  const { validateNewSchemas = validatesNewSchemas, validateFields } = config
   if (validateFields) orInvalid(() => parsed.checkFields?.())
-  if (validateNewSchemas) orInvalid(() => parsed.checkAsNew?.())
+  if (validateNewSchemas)
+    orInvalid(
+      () => parsed.checkAsNew?.(),
+      () => AS_CONFLUENT_7,
+    )
 }
 
 async function conflictsWith(

@@ -18,7 +18,12 @@ import {
   SCHEMA_BYTES_MAX,
 } from './parser.ts'
 
-export type Registry = { state: RegistryState; parse: Parse }
+export type Registry = {
+  state: RegistryState
+  parse: Parse
+  /** The default of `validateNewSchemas`. */
+  validatesNewSchemas?: boolean | undefined
+}
 
 export type SubmittedSchema = {
   subject: string

@@ -167,7 +167,7 @@ export async function decideRegistration(
   }
   const candidate = await canonicalOf(registry, { ...request, content: completed(state, request) })
   const config = configIn(state, subject)
-  checkNewSchema(candidate, config)
+  checkNewSchema(registry, candidate, config)
   const earlier = state.versions.of(subject)
   const conflicts = request.force ? [] : await whyIncompatible(parse, candidate, earlier, config)
   if (conflicts.length > 0) {

@@ -186,7 +186,7 @@ async function checkCompatibility(call: RegistryCall) {
   const offer = offerOf(call, subject)
   const messages = await canonicalOf(call, offer)
     .then((candidate) => {
-      checkNewSchema(candidate, config)
+      checkNewSchema(call, candidate, config)
       return whyIncompatible(call.parse, candidate, earlier, config)
     })
     .catch((why) =>

@@ -13,6 +13,7 @@ import {
 import { notBuiltAmong } from '../../actors/config/effects.ts'
 import { type DynamicLayers, layeredConfig } from '../../actors/config/layered-config.ts'
 import type { NodeConfigName } from '../../actors/config/names.ts'
+import { AS_KAFKA_3, withOlderBound } from '../../actors/config/of-kafka-3.ts'
 import { isOfZooKeeper } from '../../actors/config/tables/zookeeper.ts'
 import { checkedValue } from '../../actors/config/validation.ts'
 import { MIGRATION_ENABLE } from '../../actors/metadata/zk-migration.ts'
@@ -85,6 +86,7 @@ const isRead = (name: string): boolean =>
   nodeConfigDefinition(name.replace(ofOneListener, '')) !== undefined
 
 function checkValues(properties: Properties): void {
+  const isKafka3 = properties.get(AS_KAFKA_3)?.trim().toLowerCase() === 'true'
   const migrates =
     properties.get(MIGRATION_ENABLE)?.trim().toLowerCase() === 'true' &&
     properties.get('process.roles')?.includes('controller')
@@ -94,7 +96,7 @@ function checkValues(properties: Properties): void {
     const definition = nodeConfigDefinition(name.replace(ofOneListener, ''))
     if (definition === undefined) continue
     if (definition.type !== 'password') rejectKeyIn(name, text)
-    orMisconfigured(() => checkedValue({ ...definition, name }, text))
+    orMisconfigured(() => checkedValue({ ...withOlderBound(definition, isKafka3), name }, text))
   }
 }
 

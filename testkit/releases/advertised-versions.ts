@@ -2,7 +2,9 @@
  * Makes brokers advertise the APIs of an older Kafka release, or fewer versions of single APIs. Other
  * requests close the connection, as in Kafka. Requests between nodes are not affected.
  */
+
 import { FIRST_OWN_KEY } from '../../actors/apis/18-api-versions.ts'
+import { AS_KAFKA_3 } from '../../actors/config/of-kafka-3.ts'
 import { ELR_FEATURE } from '../../actors/metadata/elr-version.ts'
 import type { Features } from '../../actors/metadata/features.ts'
 import { type HandlerTable, handlerTable } from '../../actors/requests/dispatch.ts'
@@ -100,9 +102,12 @@ function asRelease(response: Later, release: Release, restored: Map<number, numb
   } satisfies ApiVersionsResponse
 }
 
-/** Two differences of older brokers on which many test suites rely. */
+/** The differences of older brokers on which many test suites rely. */
 export const optionsOfRelease = (kafkaVersion: ReleaseName) => ({
   // Releases without features have ZooKeeper.
   waitForNewTopics: releaseOf(kafkaVersion).features.size === 0,
-  config: kafkaVersion < '4' && { 'log.message.timestamp.after.max.ms': '9223372036854775807' },
+  config: kafkaVersion < '4' && {
+    'log.message.timestamp.after.max.ms': '9223372036854775807',
+    [AS_KAFKA_3]: true,
+  },
 })

@@ -6,4 +6,5 @@
 export const REGISTRY_TABLE = `
 schema.registry.listeners             list    read-only  ""
 schema.registry.broker.listener.name  string  read-only  null
+schema.registry.validate.new.schemas  boolean  read-only  true
 `

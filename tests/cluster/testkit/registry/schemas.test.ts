@@ -207,4 +207,13 @@ test('the example of the manual works', async () => {
   await AsyncFunction('startCluster', 'assert', example)(startCluster, assertOfNode)
 })
 
+test('a schema that only Confluent 7 takes gets an error whose way out works', async () => {
+  const schemas = { 'orders-value': { ...order(total), namespace: 'shop-db.orders' } }
+  const name = 'schema.registry.validate.new.schemas'
+  await rejects(startCluster({ brokers: 1, schemas }), RegExp(`${name}=false`))
+  await using lenient = await startCluster({ brokers: 1, schemas, config: { [name]: false } })
+  await lenient.produce('orders', [{ value: { total: 5 } }], { subject: 'orders-value' })
+  assert.equal((await lenient.records('orders'))[0]?.json(), { total: 5 })
+})
+
 test.run()

@@ -12,7 +12,7 @@ import { ApiVersions } from '../../../../transport/messages/18-api-versions.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { until } from '../../../support/hang.ts'
 import { dialRaw, type RawClient } from '../../../support/raw.ts'
-import { failureOf } from '../../../support/rejects.ts'
+import { failureOf, rejects } from '../../../support/rejects.ts'
 import { kafkaOf } from '../support.ts'
 
 const test = suite('kafkaVersion')
@@ -216,6 +216,47 @@ test('a release that does not exist is rejected, with those that do', async () =
   assert.match(await rejection('3.10'), "kafkaVersion: there is no '3.10'; choose 2.8, 3.0, 3.1")
   assert.match(await rejection(''), "there is no ''")
   assert.match(await rejection(3.9), "kafkaVersion: 3.9 is not a text, such as '3.9'")
+})
+
+test('Kafka 3.9 takes the topic configurations that Kafka 4 has removed or narrowed', async () => {
+  const config = {
+    'message.format.version': '2.8-IV1',
+    'message.downconversion.enable': 'false',
+    'message.timestamp.difference.max.ms': '60000',
+    'segment.bytes': '200',
+  }
+  await using older = await startCluster({
+    brokers: 1,
+    kafkaVersion: '3.9',
+    config: { 'log.segment.bytes': 1_000 },
+  })
+  await older.createTopic('orders', { config })
+  const admin = kafkaOf(older).admin()
+  const { resources } = await admin.describeConfigs({
+    includeSynonyms: false,
+    resources: [{ type: 2, name: 'orders', configNames: Object.keys(config) }],
+  })
+  await admin.disconnect()
+  assert.equal(
+    Object.fromEntries(
+      resources[0]!.configEntries.map((each) => [each.configName, each.configValue]),
+    ),
+    config,
+  )
+  for (const value of 'abcdef') await older.produce('orders', [{ value }])
+  assert.is((await older.records('orders')).length, 6)
+  await rejects(
+    older.produce('orders', [{ value: 'late', timestamp: Date.now() - 600_000 }]),
+    /timestamp/i,
+  )
+  await rejects(
+    older.createTopic('bad', { config: { 'message.format.version': '9.9' } }),
+    /Invalid value/,
+  )
+
+  await using newest = await startCluster({ brokers: 1 })
+  for (const [name, value] of Object.entries(config))
+    await rejects(newest.createTopic('orders', { config: { [name]: value } }), RegExp(name))
 })
 
 test.run()
