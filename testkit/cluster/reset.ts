@@ -93,7 +93,10 @@ export async function resetCluster(
     await restoreSecurity(kit, beginning.security, beginning.isKept)
     if (!beginning.isKept) secured?.users?.reset()
     await renew(kit, members.all, beginning)
-    kit.consumers.noteReset(await endsOf(kit, beginning))
+    kit.consumers.noteReset(await endsOf(kit, beginning), [
+      SCHEMAS_TOPIC,
+      ...beginning.earlier.names(),
+    ])
   } finally {
     resume()
   }

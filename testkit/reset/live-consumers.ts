@@ -5,6 +5,7 @@
  * new records at their old positions, and read them again after they rejoin. Their fetches are therefore
  * rejected until they rejoin. That takes seconds, so the reset does not wait.
  */
+
 import type { InterceptedRequest } from '../../actors/connection/intercept.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { NO_RECORDS } from '../../actors/replica/fetch/read-checks.ts'
@@ -26,6 +27,7 @@ import { sleep } from '../../util/timers.ts'
 import type { errorResponses } from '../faults/error-response.ts'
 import { isFetch } from '../faults/fetched.ts'
 import { type Coordinators, groupMembers, isAway, type TrackedMember } from './group-members.ts'
+import { stalePositions } from './stale-positions.ts'
 import { type Ends, startingPoints } from './starting-points.ts'
 
 type Ports = Coordinators & {
@@ -127,6 +129,7 @@ export type LiveConsumers = ReturnType<typeof liveConsumers>
 export function liveConsumers(ports: Ports) {
   const members = groupMembers(ports)
   const starts = startingPoints(ports.topicNameOf)
+  const positions = stalePositions(ports.topicNameOf, starts.want)
   const { clock, reject, warn } = ports
   /** The number of resets before each connection's first fetch. */
   const fetchers = new WeakMap<DisconnectSignal, number>()
@@ -243,8 +246,10 @@ export function liveConsumers(ports: Ports) {
       },
     })
     if (isFetch(call)) {
-      if (absentSenders(call).length === 0) return members.areThere() ? throughReset(call) : call
-      return { ...call, handle: (request) => rejectFetch({ ...call, request }) }
+      if (absentSenders(call).length > 0)
+        return { ...call, handle: (request) => rejectFetch({ ...call, request }) }
+      const checked = call.handler.api === Fetch ? positions.following(call) : call
+      return members.areThere() ? throughReset(checked) : checked
     }
     const { memberId, groupId } = fieldsOf(call.request)
     if (members.away.size > 0) members.hear(memberId)
@@ -278,10 +283,12 @@ export function liveConsumers(ports: Ports) {
   return {
     following,
     revoking,
-    areThere: members.areThere,
+    areThere: () => members.areThere() || positions.areThere(),
     beginReset: () => void resetsBegun++,
     /** Call it when the topics are new, and before clients go on. */
-    noteReset(ends: Ends): void {
+    noteReset(ends: Ends, kept: readonly string[]): void {
+      const clientIds = new Set(members.all().map(({ clientId }) => clientId))
+      positions.noteReset((clientId) => clientIds.has(clientId), kept)
       resets++
       // A client that is still away may be joining because of the error after the previous reset.
       const stillAway = new Set(Array.from(members.away, ({ clientId }) => clientId))

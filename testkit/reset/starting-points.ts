@@ -1,6 +1,6 @@
 /**
  * A consumer with `auto.offset.reset=latest` would skip the records that were written before it came
- * back. If it has found no committed offset, it gets the end that the partition had after the reset.
+ * back. If it has found no committed offset, or has lost its position, it gets the end that the partition had after the reset.
  */
 import type { InterceptedRequest } from '../../actors/connection/intercept.ts'
 import type { MessageFields, TopicNameOf } from '../../runtime/observe/decode/subjects.ts'
@@ -30,7 +30,13 @@ export function startingPoints(topicNameOf: TopicNameOf) {
     return count > 0
   }
 
+  function want(call: InterceptedRequest, topic: string | undefined, partition: number): void {
+    const key = keyOf(call, topic, partition)
+    if (wanted.size < PARTITIONS_MAX) wanted.set(key, (wanted.get(key) ?? 0) + 1)
+  }
+
   return {
+    want,
     areWanted: () => wanted.size > 0,
     renew(now: Ends): void {
       ends = now
@@ -41,9 +47,7 @@ export function startingPoints(topicNameOf: TopicNameOf) {
       for (const topic of [...topics, ...groups.flatMap((each) => each.topics)]) {
         const name = topic.name || ('topicId' in topic ? topicNameOf(String(topic.topicId)) : '')
         for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
-          const key = keyOf(call, name, partitionIndex)
-          if (errorCode === errorCodes.NONE && committedOffset < 0 && wanted.size < PARTITIONS_MAX)
-            wanted.set(key, (wanted.get(key) ?? 0) + 1)
+          if (errorCode === errorCodes.NONE && committedOffset < 0) want(call, name, partitionIndex)
         }
       }
       return response

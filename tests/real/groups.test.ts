@@ -2,9 +2,11 @@
  * Consumer groups of independent clients: librdkafka with rebalances, kcat, and
  * @platformatic/kafka.
  */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { startCluster } from '../../packages/npm/index.ts'
 import { createTopic as createTopicAt } from '../cluster/testkit/cluster/support/clients.ts'
 import { eventually, untilIs } from '../support/hang.ts'
 import { kcatWrite, python } from '../support/kafka-tools.ts'
@@ -39,6 +41,32 @@ const ownedBy = ({ lines: output }: Program): string[] =>
     ?.split(',') ?? []
 
 if (skipUnless('kcat', 'python-librdkafka')) {
+  test('a consumer without a group reads each record that is written after a reset', async () => {
+    await using own = await startCluster({ topics: { orders: {} } })
+    const kcat = start('kcat', [
+      '-Cuq',
+      '-b',
+      own.bootstrapServers,
+      '-t',
+      'orders',
+      '-o',
+      'beginning',
+    ])
+    const written: string[] = []
+    for (const count of [2, 3, 3, 1]) {
+      const values = lines(count, written.length)
+      written.push(...values)
+      await own.produce(
+        'orders',
+        values.map((value) => ({ value })),
+      )
+      await kcat.line(RegExp(`^${written.at(-1)}$`))
+      assert.equal(kcat.lines, written)
+      await own.reset()
+    }
+    await kcat.kill()
+  })
+
   test('two librdkafka members share the partitions, and one gets all when the other leaves', async () => {
     await createTopic('shared')
     await kcatWrite(cluster.bootstrap, 'shared', lines(5_000))

@@ -48,17 +48,17 @@ function scene() {
     }
     return {
       join: (protocolName?: string) => send(SyncGroup, { ...member, protocolName }),
-      fetch: (request: Record<string, unknown>) => send(Fetch, request),
+      fetch: (request: Record<string, unknown>) => send(Fetch, { topics: [], ...request }),
       send: (api: Api, error?: ErrorName) => send(api, member, error),
       commitWithoutId: () =>
         send(OffsetCommit, { ...member, memberId: '', generationIdOrMemberEpoch: -1 }),
-      mayFetch: async () => !(await send(Fetch, {})).isRefused,
+      mayFetch: async () => !(await send(Fetch, { topics: [] })).isRefused,
       close: disconnectSignal.over,
     }
   }
   function reset() {
     consumers.beginReset()
-    consumers.noteReset(new Map())
+    consumers.noteReset(new Map(), [])
   }
   return { at, connect, reset }
 }
@@ -85,7 +85,7 @@ test('a consumer that has not joined again after 10 s may fetch, and the test ge
 test('a consumer gets only one error for its fetches until it is back, also after two resets', async () => {
   const { connect, reset } = scene()
   const app = connect()
-  const getsError = async () => (await app.send(Fetch)).responses === undefined
+  const getsError = async () => (await app.fetch({})).responses === undefined
   await app.join()
   reset()
   assert.ok(await getsError())
