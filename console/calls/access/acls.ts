@@ -72,6 +72,9 @@ function faultOf(acl: Acl): string | undefined {
   if (user !== undefined && (user === '' || principal !== `User:${user}`)) {
     return `${principal}: write User:${user || 'NAME'}`
   }
+  if (user === undefined) {
+    return `${principal}: each principal begins with User:, so write User:${principal.replace(/^users\s*:\s*/i, '')}`
+  }
   if (host !== ACL_WILDCARD && rangeBits(host) === undefined) {
     return `${host}: write an IP address, a range such as 10.0.0.0/8, or * for all hosts`
   }

@@ -117,6 +117,8 @@ test('an ACL that could never apply is rejected', async () => {
   const add = (fields: object) =>
     call('changeAcls', { add: [{ ...reader, ...fields }], remove: [] })
   await rejects(add({ principal: 'User:a*' }), /principals have no prefixes/)
+  await rejects(add({ principal: 'team:a' }), /write User:team:a/)
+  await rejects(add({ principal: 'Users:alice' }), /write User:alice/)
   for (const principal of ['user:ada', 'User: ada'])
     await rejects(add({ principal }), /write User:ada/)
   await rejects(add({ principal: 'User:' }), /write User:NAME/)

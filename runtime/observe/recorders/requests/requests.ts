@@ -32,13 +32,24 @@ function errorsIn({ api, response, caller: { apiVersion } }: CompletedRequest): 
   return errors
 }
 
+type Hit = {
+  fault: string
+  /** The request was recorded as pending, so its end must be recorded, too. */
+  isShown: boolean
+  /** Its client has disconnected, and that was recorded as its end. */
+  hasLeft?: true
+  stopWatching?: (() => void) | undefined
+}
+
+/** The history of an embedded node outlives its restarts, and so do its counts. */
+const counts = new WeakMap<ObservedNode['history'], ReturnType<typeof createRequestCounts>>()
+
 function createRecording(observed: ObservedNode) {
   const { clock, history } = observed
-  const tallies = createRequestCounts(clock)
+  const tallies = counts.getOrInsertComputed(history, () => createRequestCounts(clock))
   const watched = createBudget(clock, rates.watched)
   const unwatched = createBudget(clock, rates.unwatched)
-  /** `isShown`: the request was recorded as pending, so its end must be recorded, too. */
-  const hits = new WeakMap<Caller, { fault: string; isShown: boolean }>()
+  const hits = new WeakMap<Caller, Hit>()
 
   function takes(tally: RequestCount, sort: RequestClass, now = clock.monotonic()): boolean {
     if (recording.isWatched) return tally.allows(sort, now) && watched(sort, now)
@@ -48,15 +59,31 @@ function createRecording(observed: ObservedNode) {
   function onFaulted({ fault, isPending, ...seen }: Faulted): void {
     if (isOwnClient(seen.caller.clientId)) return
     const isShown = isPending && takes(tallies.of(seen.caller, seen.api), 'failed')
-    hits.set(seen.caller, { fault, isShown })
+    const hit: Hit = { fault, isShown }
+    hits.set(seen.caller, hit)
     if (!isShown) return
-    const outcome = { durationMs: 0, errors: [], faults: [fault], isRoutine: false, skipped: 0 }
-    const event = requestEvent(
-      observed,
-      { ...seen, response: undefined },
-      { ...outcome, isPending },
-    )
-    history.record('failed requests', clock.now(), ...event)
+    const [sinceMs, atMs] = [clock.monotonic(), clock.now()]
+    function record(faults: string[], isOpen: boolean): void {
+      const durationMs = isOpen ? 0 : Math.round(clock.monotonic() - sinceMs)
+      const outcome = {
+        durationMs,
+        errors: [],
+        faults,
+        isRoutine: false,
+        skipped: 0,
+        isPending: isOpen,
+      }
+      history.record(
+        'failed requests',
+        atMs,
+        ...requestEvent(observed, { ...seen, response: undefined }, outcome),
+      )
+    }
+    record([fault], true)
+    hit.stopWatching = seen.caller.disconnectSignal?.onDisconnect(() => {
+      hit.hasLeft = true
+      record([`${fault}, and the client has left`], false)
+    })
   }
 
   function onServed(seen: CompletedRequest): void {
@@ -75,6 +102,8 @@ function createRecording(observed: ObservedNode) {
     sum.totalMs += tookMs
     sum.maxMs = Math.max(sum.maxMs, tookMs)
     sum.lastMs = clock.now()
+    hit?.stopWatching?.()
+    if (hit?.hasLeft) return
     if (!hit?.isShown && !takes(tally, sort, now)) {
       skipped[sort]++
       return

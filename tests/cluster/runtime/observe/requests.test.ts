@@ -145,4 +145,28 @@ test('a consumer’s subscription and assignment are decoded, and a watcher also
   }
 })
 
+test('a silenced request ends when its client leaves, and the sums outlive a restart', async () => {
+  const fault = cluster.fault({ api: 'ListGroups', clientId: 'leaves' }, { silent: true })
+  const client = clientOf('leaves')
+  await client.request(Metadata, { topics: [] })
+  client.request(ListGroups, {}).catch(() => {})
+  await fault.used()
+  client.close()
+  const hasEnded = ({ clientId, isPending }: EventOf<'request'>) =>
+    clientId === 'leaves' && !isPending
+  const events = await eventually(
+    'the request ends',
+    () => recorded({ apis: ['ListGroups'] }),
+    (all) => all.some(hasEnded),
+  )
+  assert.equal(events.find(hasEnded)?.faults, ['never responds, and the client has left'])
+  const sums = async () =>
+    (await call('requestSums')).filter(({ clientId }: RequestSum) => clientId === 'leaves')
+  const before = await sums()
+  await cluster.node(1).stop()
+  await cluster.node(1).start()
+  assert.ok(before.length > 0)
+  assert.equal(await sums(), before)
+})
+
 test.run()

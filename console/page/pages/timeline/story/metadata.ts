@@ -55,7 +55,8 @@ function describePartitions(change: MetadataChange): IncidentText {
   const isOfBroker = cause?.broker === broker
   const why = cause && `${isOfBroker ? 'it' : `broker ${cause.broker}`} ${causeTexts[cause.what]}`
   const ids = `${brokers.length === 1 ? 'broker' : 'brokers'} ${listed(brokers.toSorted((a, b) => a - b))}`
-  const moves = `Leadership of ${partitions} moves to ${ids}`
+  // Two lists in one sentence would read as pairs.
+  const moves = `Leadership of ${partitions} ${brokers.length > 1 ? 'is spread over' : 'moves to'} ${ids}`
   switch (what) {
     case 'leader':
       return ofLeader(
