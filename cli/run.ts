@@ -2,13 +2,16 @@
  * `samsa run -- COMMAND`: runs a command with its own cluster, whose addresses are in the environment.
  * Standard output belongs to the command.
  */
+
 import { constants } from 'node:os'
+import { fieldsOf, topicsOf } from '../runtime/observe/decode/subjects.ts'
 import { type Child, type Ended, startChild } from '../runtime/system/child/child.ts'
 import { signals } from '../runtime/system/signals.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import { kitOfCluster, lifeOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import { environmentOf } from '../testkit/environment/environment.ts'
+import { printable } from '../util/printable.ts'
 import { UserError } from '../util/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { printConsole } from './console-line.ts'
@@ -44,6 +47,41 @@ async function controlOf(cluster: Cluster, options: RunArguments) {
   }
 }
 
+/** Later requests are not slowed down. */
+const REQUESTS_WATCHED = 1_000
+
+/**
+ * A test that is written for a single broker may send everything to the first address.
+ *
+ * @returns a function that gives advice if a client has done so
+ */
+function watchingMisdirected(cluster: Cluster): () => string | undefined {
+  const kit = kitOfCluster(cluster)
+  const { watch, image } = kit
+  let [advice, left]: [string | undefined, number] = [undefined, REQUESTS_WATCHED]
+  function leadsNothingOf(name: string, node: number): boolean {
+    const topic = image()?.topicByName(name)
+    const leaders = Array.from(
+      { length: topic?.partitionCount() ?? 0 },
+      (_, at) => topic?.partition(at)?.leader,
+    )
+    return topic !== undefined && !leaders.includes(node)
+  }
+  kit.watch = (call, node) => {
+    const { name } = call.handler.api
+    if (/^(Produce|Fetch|ListOffsets)$/.test(name)) {
+      const topics = topicsOf(fieldsOf(call.request), (id) => image()?.topicById(id)?.name)
+      const topic = topics.find((each) => leadsNothingOf(each, node))
+      advice ??=
+        topic &&
+        `the client ${call.caller.clientId} has sent a ${name} for ${topic} to broker ${node}, which does not lead it; if it expects a single broker, add --brokers 1`
+      if (--left === 0) kit.watch = watch
+    }
+    return watch?.(call, node) ?? call
+  }
+  return () => advice
+}
+
 /** @throws UserError, or the error that stopped the cluster */
 export async function runWithCluster(
   [name, ...args]: string[],
@@ -71,6 +109,7 @@ export async function runWithCluster(
   const { env, remove } = await environmentOf(cluster, given)
   printConsole(cluster)
   const risks = options.check ? await watchingRisks(cluster) : undefined
+  const adviceOnSize = options.hasDefaultSize ? watchingMisdirected(cluster) : undefined
   const control = await controlOf(cluster, options).catch(async (why: unknown) => {
     await cluster.close()
     throw why
@@ -84,9 +123,9 @@ export async function runWithCluster(
     child = start(name, args, { ...env, ...control?.env })
     outcome = await child.ended
   }
-  const hasTopics = (kitOfCluster(cluster).image()?.partitionCount() ?? 0) > 0
-  if (outcome.signal === null && outcome.code !== 0 && options.hasDefaultSize && hasTopics)
-    given.log?.warn({}, 'the command has failed on 3 brokers; if it expects one, add --brokers 1')
+  const hasFailed = outcome.signal === null && outcome.code !== 0
+  const advice = hasFailed && adviceOnSize?.()
+  if (advice) console.error(printable(`samsa: ${advice}`))
   await control?.close()
   await cluster.close().finally(remove)
   if (risks && child) console.error(`\n${risks()}`)

@@ -41,15 +41,24 @@ test('the command gets the addresses and its own options, and its exit code is r
   assert.equal(temporary(), [])
 })
 
-test('if a command fails on the three brokers of the default, a warning names --brokers', async () => {
-  const outputOf = async (code: number, ...options: string[]) => {
-    const command = [process.execPath, '-e', `process.exit(${code})`]
-    const program = samsa('--topic', 'orders', ...options, '--', ...command)
-    assert.is(await program.exited, code)
+test('a failed command is told of --brokers only if it has asked a broker that does not lead', async () => {
+  const outputOf = async (script: string) => {
+    const program = samsa('--topic', 'orders', '--', process.execPath, '-e', script)
+    assert.is(await program.exited, 1)
     return program.errors.join('\n')
   }
-  assert.match(await outputOf(1), 'if it expects one, add --brokers 1')
-  assert.is(await outputOf(1, '--brokers', '1'), '')
+  const listOffsetsOfOrders =
+    '0000002b 0002 0001 00000001 000174 ffffffff 00000001 00066f7264657273 00000001 00000000 ffffffffffffffff'
+  const askingEach = `process.exitCode = 1
+    for (const address of process.env.KAFKA_BROKERS.split(',')) {
+      const socket = net.connect(...address.split(':').reverse()).on('data', () => socket.destroy())
+      socket.write('${listOffsetsOfOrders.replaceAll(' ', '')}', 'hex')
+    }`
+  assert.match(
+    await outputOf(askingEach),
+    /^samsa: the client t has sent a ListOffsets for orders .* add --brokers 1$/,
+  )
+  assert.is(await outputOf('process.exit(1)'), '')
 })
 
 test('with --advertised-host, the command gets the brokers by that name', async () => {
