@@ -1,6 +1,11 @@
 /** The sockets of a client with TLS. Their errors say which property to look at. */
 import { connect as connectTcp, isIP } from 'node:net'
-import { type ConnectionOptions, connect } from 'node:tls'
+import {
+  type ConnectionOptions,
+  checkServerIdentity,
+  connect,
+  type PeerCertificate,
+} from 'node:tls'
 import { type ClientSocketEvents, clientSocket, type Dial } from '../../transport/tcp/dial.ts'
 import { ipv4First } from '../../transport/tcp/ip.ts'
 import { decryptInto } from '../../transport/tcp/reading-into.ts'
@@ -24,6 +29,16 @@ function messageOf({ code = '', message, reason }: Error & { code?: string; reas
   return code.includes('_ALERT_') ? `the broker rejects TLS (${reason ?? code})` : undefined
 }
 
+/** Node wants two labels after a star. Java also takes `*.kafka`, which only a private authority issues. */
+export function checkNameAsJava(host: string, certificate: PeerCertificate): Error | undefined {
+  const [, domain] = isIP(host) === 0 ? (/^[^.]+\.([^.]+)$/.exec(host.toLowerCase()) ?? []) : []
+  // Node escapes the commas within a name.
+  const names = certificate.subjectaltname?.toLowerCase().split(', ') ?? []
+  return domain && names.includes(`dns:*.${domain}`)
+    ? undefined
+    : checkServerIdentity(host, certificate)
+}
+
 export const dialTls =
   (options: ConnectionOptions): Dial =>
   ({ host, port }, events) => {
@@ -31,9 +46,12 @@ export const dialTls =
     // Node can reset only a socket without TLS, so this one is created apart.
     const plain = connectTcp({ host, port, lookup: ipv4First })
     const name = isIP(host) === 0 && { servername: host }
-    const secured = connect({ ...options, socket: plain, host, ...name }, () => {
-      state = 'encrypted'
-    })
+    const secured = connect(
+      { checkServerIdentity: checkNameAsJava, ...options, socket: plain, host, ...name },
+      () => {
+        state = 'encrypted'
+      },
+    )
     // A broker may verify the client's certificate after the handshake, and close without an alert.
     const silent = () =>
       state === 'encrypted'

@@ -99,6 +99,9 @@ const rejections: Partial<Record<string, string>> = {
     "is not meant for clients: its extended key usage, or an issuer's, lacks clientAuth",
   UNHANDLED_CRITICAL_EXTENSION: 'or an issuer has a critical extension that Kafka does not check',
   DISABLED_CURVE: 'or an issuer has a key on a curve other than P-256, P-384 and P-521',
+  // Node has no code of its own for the errors of OpenSSL's security level, nor for some rare ones.
+  UNSPECIFIED:
+    'or an issuer probably has an RSA key below 2,048 bits, or a signature with SHA-1 or MD5',
   NO_EXPLICIT_POLICY: 'lacks the certificate policy that an issuer requires',
   CERT_SIGNATURE_FAILURE: UNTRUSTED,
   DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED,

@@ -1,11 +1,12 @@
 /** The real sockets of clients and nodes, with and without TLS. */
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { dialTls } from '../../../../runtime/client/tls-dial.ts'
-import { createAuthority } from '../../../../testkit/security/certificate.ts'
+import { checkNameAsJava, dialTls } from '../../../../runtime/client/tls-dial.ts'
+import { createAuthority } from '../../../../runtime/system/certificates.ts'
 import { type Dial, dialTcp } from '../../../../transport/tcp/dial.ts'
 
 const test = suite('dialling')
@@ -56,5 +57,21 @@ for (const [name, serve, event, dial] of kinds) {
     assert.ok(received < SENT_BYTES, `${received} bytes arrived`)
   })
 }
+
+test('a star may stand before a single label, and for only one label, as in Java', () => {
+  const { certificate } = createAuthority(['*.kafka', 'a, DNS:*.evil, b']).issue('node')
+  const accepts = (host: string) =>
+    checkNameAsJava(host, new X509Certificate(certificate).toLegacyObject()) === undefined
+  const hosts = [
+    'broker1.kafka',
+    'Broker1.KAFKA',
+    'localhost',
+    'kafka',
+    'a.b.kafka',
+    'a.other',
+    'a.evil',
+  ]
+  assert.equal(hosts.filter(accepts), ['broker1.kafka', 'Broker1.KAFKA', 'localhost'])
+})
 
 test.run()
