@@ -1,6 +1,5 @@
 import { UserError } from '../../../util/user-error.ts'
-import { isSimpleJson, type Json, readJson } from '../../schema-formats/model/json-text.ts'
-import { InvalidValue } from '../../schema-formats/model/schema.ts'
+import { isSimpleJson, orNoJson, readStrictJson } from '../../schema-formats/model/json-text.ts'
 import { withExactNumbers } from '../../schema-formats/model/values.ts'
 import { withId } from '../wire-format.ts'
 import { parsed } from './parsed.ts'
@@ -22,18 +21,6 @@ export type SchemaEncoder = {
   encodeText(json: string, message?: string): Buffer
 }
 
-/** @returns numbers as `JsonNumber`, unless `isPlain` */
-function jsonIn(text: string, isPlain: boolean): { plain: unknown } | { written: Json } {
-  try {
-    if (isPlain) return { plain: JSON.parse(text) }
-    // `readJson` alone would also take comments and a byte-order mark.
-    if (/\/[/*]|^\ufeff/.test(text)) JSON.parse(text)
-    return { written: readJson(text) }
-  } catch (why) {
-    throw new InvalidValue(`it is no JSON (${Object(why).message}); a text needs double quotes`)
-  }
-}
-
 /** @throws UserError if the registry lacks the subject or version */
 export async function registryEncoder(
   registry: RegistryClient,
@@ -47,10 +34,13 @@ export async function registryEncoder(
   const encode = (value: unknown, own?: string) =>
     withId(version.id, schema.encode(value, message ?? own))
   function encodeText(text: string, own?: string): Buffer {
-    // A payload of JSON keeps each number and name as it is written.
-    const json = jsonIn(text, schema.type !== 'JSON' && isSimpleJson(text))
-    if ('plain' in json) return encode(json.plain, own)
-    return encode(schema.type === 'JSON' ? json.written : withExactNumbers(json.written), own)
+    if (schema.encodeText) return withId(version.id, schema.encodeText(text))
+    return encode(
+      isSimpleJson(text)
+        ? orNoJson(() => JSON.parse(text))
+        : withExactNumbers(readStrictJson(text).json),
+      own,
+    )
   }
   return { version, encode, encodeText }
 }

@@ -1,6 +1,13 @@
 /** JSON Schema, drafts 4 to 2020-12. Draft 7 applies if `$schema` names no other. */
 import { utf8At } from '../model/bytes.ts'
-import { isSimpleJson, printJson, readJson, withSortedKeys } from '../model/json-text.ts'
+import {
+  isSimpleJson,
+  nestsLittle,
+  printJson,
+  readJson,
+  readStrictJson,
+  withSortedKeys,
+} from '../model/json-text.ts'
 import {
   atOnce,
   InvalidSchema,
@@ -15,6 +22,9 @@ import { documentsOf } from './documents.ts'
 import { type Rules, rulesOf } from './rules.ts'
 import { validated } from './validate.ts'
 import { asBigDecimal, jsonOf, plainOf } from './values.ts'
+
+/** The validation may turn such a string into a number. */
+const LONG_DIGITS = /"-?\d{16}/
 
 const rulesBySchema = new WeakMap<ParsedSchema, Rules>()
 
@@ -56,6 +66,12 @@ function* inSteps(given: string, references: readonly Referenced[]): ParseSteps<
     },
     decode,
     encode: (value) => Buffer.from(printJson(validated(rules, jsonOf(value)))),
+    encodeText(written) {
+      const { json: value, isCompact } = readStrictJson(written)
+      // The copy checks the depth.
+      const valid = validated(rules, nestsLittle(written) ? value : jsonOf(value))
+      return Buffer.from(isCompact && !LONG_DIGITS.test(written) ? written : printJson(valid))
+    },
   }
   rulesBySchema.set(schema, rules)
   return schema

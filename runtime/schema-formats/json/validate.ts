@@ -57,24 +57,26 @@ function firstFault<Item>(items: Iterable<Item>, test: (item: Item) => Fault | u
   return undefined
 }
 
-const check: Check = (run, rules, given, seen) =>
-  run.work.deeper(() => {
-    if (rules.source === false) return { place: given, says: () => 'is not allowed' }
-    const { types } = rules
-    const isForNumber =
-      typeof given.json === 'string' &&
-      types?.has('string') === false &&
-      (types.has('integer') || types.has('number'))
-    const integer = isForNumber ? integerIn(given.json) : undefined
-    const place = integer ? { ...given, json: integer } : given
-    if (integer) run.integers.push(place)
-    const own: Seen = []
-    let fault: Fault | undefined
-    for (const each of checksOf(rules)) fault ??= each(run, rules, place, own)
-    run.work.read(own.length)
-    if (fault === undefined) for (const key of own) seen.push(key)
-    return fault
-  })
+const check: Check = (run, rules, given, seen) => {
+  if (rules.source === false) return { place: given, says: () => 'is not allowed' }
+  // A closure for `deeper` would cost as much as the check of a plain value.
+  run.work.enter()
+  const { types } = rules
+  const isForNumber =
+    typeof given.json === 'string' &&
+    types?.has('string') === false &&
+    (types.has('integer') || types.has('number'))
+  const integer = isForNumber ? integerIn(given.json) : undefined
+  const place = integer ? { ...given, json: integer } : given
+  if (integer) run.integers.push(place)
+  const own: Seen = []
+  let fault: Fault | undefined
+  for (const each of checksOf(rules)) fault ??= each(run, rules, place, own)
+  run.work.read(own.length)
+  if (fault === undefined) for (const key of own) seen.push(key)
+  run.work.leave()
+  return fault
+}
 
 /** Checks a schema that need not match. */
 const attempt: Check = (run, rules, place, seen) => {
@@ -311,7 +313,7 @@ const checkUnevaluated: Check = (run, rules, place, seen) => {
   })
 }
 
-/** A check runs only for schemas that have one of its keywords. Those without keywords here always run. */
+/** A check runs only for schemas that have one of its keywords. Those without keywords here run if the type allows it. */
 const checks: [Check, ...(keyof Rules)[]][] = [
   [checkType],
   [checkValue, 'enum', 'const'],
@@ -325,11 +327,16 @@ const checks: [Check, ...(keyof Rules)[]][] = [
 ]
 const checksByRules = new WeakMap<Rules, Check[]>()
 
+const mayApply = (each: Check, { types }: Rules): boolean =>
+  each === checkType || (types?.has(each === checkArray ? 'array' : 'object') ?? true)
+
 function checksOf(rules: Rules): Check[] {
   const known = checksByRules.get(rules)
   if (known !== undefined) return known
   const needed = checks.flatMap(([each, ...names]) =>
-    names.length === 0 || names.some((name) => rules[name] !== undefined) ? each : [],
+    (names.length === 0 && mayApply(each, rules)) || names.some((name) => rules[name] !== undefined)
+      ? each
+      : [],
   )
   checksByRules.set(rules, needed)
   return needed

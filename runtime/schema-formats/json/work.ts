@@ -21,6 +21,9 @@ export type WorkBudget = {
   /** For work that grows with the length of a text. */
   read(characters: number): void
   deeper<Result>(run: () => Result): Result
+  /** The two halves of `deeper`. */
+  enter(): void
+  leave(): void
   matches(pattern: string, text: string): boolean
 }
 
@@ -38,16 +41,22 @@ export function startWork(): WorkBudget {
     if (steps > STEPS_MAX) throw new GaveUp(`that takes more than ${STEPS_MAX} steps`)
   }
   const read = (characters: number) => spend(1 + characters / CHARACTERS_PER_STEP)
+  function enter(): void {
+    spend(1)
+    if (++levels > LEVELS_MAX) {
+      throw new GaveUp(`$ref leads through more than ${LEVELS_MAX} schemas, or in a circle`)
+    }
+  }
+  const leave = () => void levels--
   return {
     spend,
     read,
+    enter,
+    leave,
     deeper(run) {
-      spend(1)
-      if (++levels > LEVELS_MAX) {
-        throw new GaveUp(`$ref leads through more than ${LEVELS_MAX} schemas, or in a circle`)
-      }
+      enter()
       const result = run()
-      levels--
+      leave()
       return result
     },
     matches: (pattern, text) =>

@@ -1,5 +1,5 @@
 /** `JSON.parse` would round large numbers, reorder keys such as "1", and not locate errors. */
-import { DEPTH_MAX, InvalidSchema } from './schema.ts'
+import { DEPTH_MAX, InvalidSchema, InvalidValue } from './schema.ts'
 
 /** A number as it was written. */
 export class JsonNumber {
@@ -44,21 +44,42 @@ function countOf(sign: string, text: string): number {
   return count
 }
 
+export const nestsLittle = (text: string): boolean =>
+  text.length < 2 * DEPTH_MAX || countOf('{', text) + countOf('[', text) < DEPTH_MAX
+
 /** Whether `JSON.parse` keeps its numbers, and it nests little. A match within a string only costs time. */
 export const isSimpleJson = (text: string): boolean =>
-  !LONG_AT_START.test(text) &&
-  !LONG_WITHIN.test(text) &&
-  (text.length < 2 * DEPTH_MAX || countOf('{', text) + countOf('[', text) < DEPTH_MAX)
+  !LONG_AT_START.test(text) && !LONG_WITHIN.test(text) && nestsLittle(text)
 
-type Cursor = { text: string; at: number }
+/** `isCompact`: so far, `printJson` would give the same text. */
+type Cursor = { text: string; at: number; isCompact: boolean }
 
 /** Skips a byte-order mark and comments. The last of repeated keys counts. @throws InvalidSchema */
-export function readJson(text: string): Json {
-  const cursor = { text: text.replace(/^\uFEFF/, ''), at: 0 }
+export const readJson = (text: string): Json => readAll(text).json
+
+function readAll(given: string): { json: Json; isCompact: boolean } {
+  const text = given.replace(/^\uFEFF/, '')
+  const cursor = { text, at: 0, isCompact: text.isWellFormed() }
   const json = readValue(cursor, 0)
   if (peek(cursor) !== undefined) throw unexpected(cursor, 'the end of the text')
-  return json
+  return { json, isCompact: cursor.isCompact }
 }
+
+/** @throws InvalidValue */
+export function orNoJson<T>(read: () => T): T {
+  try {
+    return read()
+  } catch (why) {
+    throw new InvalidValue(`it is no JSON (${Object(why).message}); a text needs double quotes`)
+  }
+}
+
+/** Reads the value of a record, which may have neither comments nor a byte-order mark. @throws InvalidValue */
+export const readStrictJson = (text: string) =>
+  orNoJson(() => {
+    if (/\/[/*]|^\ufeff/.test(text)) JSON.parse(text)
+    return readAll(text)
+  })
 
 /** Prints without spaces. @param printNumber - absent: the digits as they were written */
 export function printJson(
@@ -118,7 +139,8 @@ function readObject(cursor: Cursor, depth: number): JsonObject {
     if (peek(cursor) !== '"') throw unexpected(cursor, 'a key in double quotes')
     const key = readString(cursor)
     if (!skip(cursor, ':')) throw unexpected(cursor, 'a colon')
-    members.set(key, readValue(cursor, depth))
+    const { size } = members
+    if (members.set(key, readValue(cursor, depth)).size === size) cursor.isCompact = false
   })
   return members
 }
@@ -142,7 +164,9 @@ function readString(cursor: Cursor): string {
   while (take(cursor, STRING_PART) !== undefined);
   if (cursor.text[cursor.at] === '\\') throw invalid(cursor, 'a backslash begins no valid escape')
   if (cursor.text[cursor.at] !== '"') throw unexpected(cursor, 'the closing quote of the string')
-  return JSON.parse(cursor.text.slice(start, ++cursor.at))
+  const written = text.slice(start, ++cursor.at)
+  if (/\\[u/]/.test(written)) cursor.isCompact = false
+  return JSON.parse(written)
 }
 
 function take(cursor: Cursor, pattern: RegExp): string | undefined {
@@ -157,7 +181,7 @@ function take(cursor: Cursor, pattern: RegExp): string | undefined {
 function peek(cursor: Cursor): string | undefined {
   const code = cursor.text.charCodeAt(cursor.at)
   if (code > 0x20 && code !== SLASH) return cursor.text[cursor.at]
-  while (take(cursor, SPACE) !== undefined);
+  while (take(cursor, SPACE) !== undefined) cursor.isCompact = false
   return cursor.text[cursor.at]
 }
 

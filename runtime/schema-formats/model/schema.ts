@@ -75,6 +75,8 @@ export type ParsedSchema = {
    * @throws InvalidValue that names the field
    */
   encode(value: unknown, message?: string): Buffer
+  /** For a format whose payload is JSON. It keeps each number and name as it is written. @throws InvalidValue */
+  encodeText?(json: string): Buffer
 }
 
 /**

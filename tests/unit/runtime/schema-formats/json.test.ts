@@ -279,4 +279,24 @@ test('Kafka Connect names a recursive schema by "id", without saying that it mea
   assert.throws(() => task.encode({ parent: { title: 1 } }), /parent\.title must be of type string/)
 })
 
+test('a value as text gives the same compact payload, however it is written', () => {
+  const { encodeText } = parsed(open({ id: integer }))
+  const payload = '{"id":9007199254740993,"to":"Zoë\\n/","n":1.50}'
+  const forms = [
+    payload,
+    ` ${payload}`,
+    payload.replace(':', ': '),
+    payload.replace('ë', '\\u00eb'),
+    payload.replace('/', '\\/'),
+    payload.replace('{', '{"id":"first",'),
+    payload.replace(/\d+/, '"$&"'),
+  ]
+  for (const form of forms) assert.is(String(encodeText!(form)), payload, form)
+  for (const bad of ['{"id":"a"}', '{} // comment', `${'['.repeat(300)}${']'.repeat(300)}`])
+    assert.throws(
+      () => encodeText!(bad),
+      (why: unknown) => why instanceof InvalidValue,
+    )
+})
+
 test.run()
