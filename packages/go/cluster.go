@@ -48,9 +48,10 @@ var ofRun = clusterOfRun()
 // Without options, it has one broker on a free port. It runs until Close, or until this process ends.
 //
 // Under `samsa run --control`, a call without options returns the cluster of that command.
+// It first waits until the tests of other packages have ended, because they could reset that cluster.
 func Start(options ...string) (*Cluster, error) {
 	if ofRun != nil && len(options) == 0 {
-		return ofRun, nil
+		return ofRun, awaitOtherProcesses()
 	}
 	command, err := findCommand()
 	if err != nil {

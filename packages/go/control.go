@@ -1,12 +1,15 @@
 package samsa
 
 import (
+	"bufio"
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 )
 
 // Tests may replace Go's default client with a mock, or look for goroutines that idle connections leave.
@@ -49,13 +52,46 @@ func (c *Cluster) mustRequest(t T, method, path, body string) map[string]any {
 	return result
 }
 
-func (c *Cluster) requestInto(result any, method, path, body string) error {
+func (c *Cluster) newRequest(method, path, body string) (*http.Request, error) {
 	request, err := http.NewRequest(method, c.control+path, strings.NewReader(body))
+	if token := os.Getenv("SAMSA_CONTROL_TOKEN"); err == nil && token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	return request, err
+}
+
+// The turn of this process lasts as long as this connection, which the garbage collector must not close.
+var turn net.Conn
+
+var awaitOtherProcesses = sync.OnceValue(func() error {
+	// A process that a test has started shares the turn of that test.
+	if os.Getenv("SAMSA_TURN") == ofRun.control {
+		return nil
+	}
+	request, err := ofRun.newRequest("POST", "/turn", "")
 	if err != nil {
 		return err
 	}
-	if token := os.Getenv("SAMSA_CONTROL_TOKEN"); token != "" {
-		request.Header.Set("Authorization", "Bearer "+token)
+	if turn, err = net.Dial("tcp", request.URL.Host); err != nil {
+		return err
+	}
+	if err := request.Write(turn); err != nil {
+		return err
+	}
+	response, err := http.ReadResponse(bufio.NewReader(turn), request)
+	if err != nil {
+		return err
+	}
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("samsa: POST /turn: %s", response.Status)
+	}
+	return os.Setenv("SAMSA_TURN", ofRun.control)
+})
+
+func (c *Cluster) requestInto(result any, method, path, body string) error {
+	request, err := c.newRequest(method, path, body)
+	if err != nil {
+		return err
 	}
 	response, err := client.Do(request)
 	if err != nil {

@@ -2,6 +2,8 @@ package samsa
 
 import (
 	"strings"
+	"sync"
+	"testing"
 )
 
 // T is the part of testing.TB that this package uses. Ginkgo's GinkgoT() has it too.
@@ -56,15 +58,38 @@ func (c *Cluster) checkFaults(t T) {
 	}
 }
 
-// takeTurn does not wait for the test itself, or for a test of which it is a subtest.
-func (c *Cluster) takeTurn(t T) {
-	name := t.Name()
+// enter does not wait for the test itself, or for a test of which it is a subtest.
+func (c *Cluster) enter(name string, mayWait bool) bool {
 	c.turns.L.Lock()
 	defer c.turns.L.Unlock()
 	for len(c.holders) > 0 && !strings.HasPrefix(name+"/", c.holders[len(c.holders)-1]+"/") {
+		if !mayWait {
+			return false
+		}
 		c.turns.Wait()
 	}
 	c.holders = append(c.holders, name)
+	return true
+}
+
+// withoutSlot waits without one of the slots of -parallel, which the subtests of another test may need.
+// A test has no slot during its cleanup if it had a parallel subtest.
+func withoutSlot(t T, wait func()) {
+	wait = sync.OnceFunc(wait)
+	if test, ok := t.(*testing.T); ok {
+		test.Run("samsa-waits", func(t *testing.T) {
+			t.Cleanup(wait)
+			t.Run("for-reset", func(t *testing.T) { t.Parallel() })
+		})
+	}
+	// A pattern of -run may have left the subtest out.
+	wait()
+}
+
+func (c *Cluster) takeTurn(t T) {
+	if !c.enter(t.Name(), false) {
+		withoutSlot(t, func() { c.enter(t.Name(), true) })
+	}
 	t.Cleanup(func() {
 		c.checkFaults(t)
 		c.turns.L.Lock()

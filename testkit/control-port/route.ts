@@ -33,6 +33,8 @@ export type RouteContext = {
   faults: Map<number, { fault: Fault; bytes: number; isRemoved: boolean }>
   /** Ids are never reused, so that a test cannot reach another test's fault. */
   faultsMade: number
+  /** Resolves when all callers of `POST /turn` so far have disconnected. */
+  turnsEnded?: Promise<unknown>
 }
 
 const pathFields = {

@@ -5,6 +5,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import { isSamePassword } from '../../actors/security/plain.ts'
 import { parseBody, readBody } from '../../http/body.ts'
 import { errorBodyOf, HttpError, httpStatusOf } from '../../http/errors.ts'
@@ -67,11 +68,23 @@ function routeFor(method: string | undefined, path: string) {
 
 const jsonOf = (response: object): Buffer[] => [Buffer.from(`${JSON.stringify(response)}\n`)]
 
+/** Processes that share the cluster take turns. A turn ends with its connection, however the process ends. */
+async function takeTurn(context: RouteContext, socket: Socket): Promise<void> {
+  const before = context.turnsEnded
+  const closed = socket.closed || new Promise((resolve) => socket.once('close', resolve))
+  context.turnsEnded = Promise.all([before, closed])
+  await before
+}
+
 async function respond({ request, share }: HttpExchange, context: RouteContext): Promise<Buffer[]> {
   rejectWebPages(request, context.allowedHosts)
   const { pathname, searchParams: query } = new URL(request.url ?? '/', 'http://localhost')
   if (request.method === 'GET' && pathname === '/openapi.json') {
     return jsonOf((await import('./openapi.ts')).openApi(routes))
+  }
+  if (request.method === 'POST' && pathname === '/turn') {
+    await takeTurn(context, request.socket)
+    return jsonOf({})
   }
   const { route, path } = routeFor(request.method, pathname)
   const raw = await readBody(request, route.budget, share)

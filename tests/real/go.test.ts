@@ -28,7 +28,9 @@ const fixtures = `'${root}'/tests/real/go`
 const installFrom = (clone: string) => install!.trim().replace('../samsa', `'${clone}'`)
 const compile = 'go test -vet off -c -o tests'
 const resultsIn = (output: string, result: 'PASS' | 'FAIL') =>
-  Array.from(output.matchAll(RegExp(`--- ${result}: (\\S+)`, 'g')), ([, name]) => name)
+  Array.from(output.matchAll(RegExp(`--- ${result}: (\\S+)`, 'g')), ([, name]) => name).filter(
+    (name) => !name!.includes('samsa-waits'),
+  )
 
 /** A project that has no dependency but the module. */
 async function plainProject(clone = root) {
@@ -47,6 +49,12 @@ test('a cluster lives until Close or the end of the process, and leaves nothing 
   const output = await run(`./tests -test.v -test.run 'Broker|Garbage|Records|Option'`)
   assert.is(resultsIn(output, 'PASS').length, 10, output)
   assert.match(output, /has not started .*: unknown option '--brokrs' \(Did you mean --brokers/)
+
+  const turns = './tests -test.run Turns -test.parallel 2 -test.timeout 2m'
+  assert.is(
+    await run(`samsa run --control --brokers 1 -- sh -c '${turns} & ${turns}; wait'`),
+    'PASS\nPASS',
+  )
 
   const unmet = await run('./tests -test.run Unmet', 'fails')
   assert.match(unmet, 'no request met the fault')

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"samsa.test/samsa"
 )
@@ -120,4 +121,22 @@ func TestEndsByAKill(t *testing.T) {
 	cluster.Post(t, "/nodes/1/disk", `{"fault": "slow", "ms": 600000}`)
 	cluster.Post(t, "/nodes/2/freeze", "{}")
 	syscall.Kill(os.Getpid(), syscall.SIGKILL)
+}
+
+func TestTablesTakeTurns(t *testing.T) {
+	kafka := samsa.StartFor(t)
+	for table := range 3 {
+		t.Run(fmt.Sprint("table", table), func(t *testing.T) {
+			t.Parallel()
+			kafka.Reset(t)
+			kafka.Post(t, "/topics/orders/records", `{"records": [{"value": "a book"}]}`)
+			for row := range 2 {
+				t.Run(fmt.Sprint("row", row), func(t *testing.T) {
+					t.Parallel()
+					time.Sleep(100 * time.Millisecond)
+					same(t, len(kafka.Records(t, "orders")), 1)
+				})
+			}
+		})
+	}
 }
