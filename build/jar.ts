@@ -1,6 +1,7 @@
 /**
  * `npm run jar [FOLDER]` writes the package for Java: the classes of `packages/java/samsa/`, with its POM
  * and the built program inside. It needs a JDK, and no build tool.
+ * With `-- --maven`, it writes a Maven repository `maven/` that holds the jar.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -99,4 +100,10 @@ const files = new Map([
   ['samsa/program.txt', lines(`${version}-${digest}`, ...paths)],
   ['samsa/program.zip', program],
 ])
-deliver(`samsa-${version}.jar`, zip(files))
+const isRepository = process.argv.includes('--maven')
+if (!isRepository) deliver(`samsa-${version}.jar`, zip(files))
+for (const [extension, content] of isRepository ? Object.entries({ jar: zip(files), pom }) : []) {
+  const path = `maven/samsa/samsa/${version}/samsa-${version}.${extension}`
+  deliver(path, content)
+  deliver(`${path}.sha1`, Buffer.from(createHash('sha1').update(content).digest('hex')))
+}

@@ -3,7 +3,7 @@
  * optional native code, so one file serves all platforms.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isBuildCurrent } from './sources.js'
 
@@ -46,8 +46,11 @@ export async function programFiles(): Promise<string[]> {
 /** Writes a file to the directory that the command names, and prints its path. */
 export function deliver(name: string, content: Buffer): void {
   // npm runs a script in the clone, and names the directory in which the user has called it.
-  const dir = resolve(process.env['INIT_CWD'] ?? '.', process.argv[2] ?? '.')
-  mkdirSync(dir, { recursive: true })
+  const dir = resolve(
+    process.env['INIT_CWD'] ?? '.',
+    process.argv.slice(2).find((word) => !word.startsWith('--')) ?? '.',
+  )
+  mkdirSync(dirname(join(dir, name)), { recursive: true })
   writeFileSync(join(dir, name), content)
   console.log(join(dir, name))
 }

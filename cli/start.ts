@@ -9,7 +9,7 @@ import { backgroundClock } from '../runtime/system/clock.ts'
 import { nodeDisk } from '../runtime/system/disk/node-disk.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
-import { lifeOf, usersOf } from '../testkit/cluster/running.ts'
+import { kitOfCluster, lifeOf, usersOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control-port/server.ts'
 import { holdingProcess } from '../testkit/controls/process.ts'
@@ -44,6 +44,8 @@ const stopping = { doing: 'stopping', stage: () => 'the nodes sync and close the
 
 /** Strimzi's pods serve their metrics on this port, and applications rarely want it. */
 const CONSOLE_PORT = 9404
+/** The id of that security protocol. */
+const PLAINTEXT = 0
 
 /** A cluster with ports of its own may run beside others, so its console takes a free port. */
 function consoleAt({ console: at, port, control }: ClusterArguments): string | false {
@@ -71,10 +73,18 @@ function printAddresses(
     ...(consoleUrl && { console: consoleUrl }),
   }
   const pairs = Object.entries(addresses).map(([name, value]) => `${name}=${pc.bold(value)}`)
+  const brokers = [...(kitOfCluster(cluster).image()?.brokers().values() ?? [])]
+  const isPlain = brokers.every(({ endpoints }) =>
+    endpoints.every((each) => each.securityProtocol === PLAINTEXT),
+  )
   // Output often ends up in a log, so print the path of the secrets, not the secrets.
   print(
     'ready',
-    { ...addresses, ...(files && { access: files.access }) },
+    {
+      ...addresses,
+      ...(isPlain && { 'security.protocol': 'PLAINTEXT' }),
+      ...(files && { access: files.access }),
+    },
     `ready  ${pairs.join('  ')}`,
   )
 }

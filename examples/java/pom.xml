@@ -9,6 +9,14 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
 
+  <!-- docs/guide/java.md tells how to write it. -->
+  <repositories>
+    <repository>
+      <id>samsa</id>
+      <url>file://${project.basedir}/maven</url>
+    </repository>
+  </repositories>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -21,7 +29,6 @@
       <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
-    <!-- docs/guide/java.md tells how to install it. -->
     <dependency>
       <groupId>samsa</groupId>
       <artifactId>samsa</artifactId>

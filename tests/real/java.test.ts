@@ -23,7 +23,15 @@ const [JUNIT, INSTALL = '', MAVEN, GRADLE, RULE, EMBEDDED, BEAN, DYNAMIC] = Arra
   manual.matchAll(/^```\w+\n(.*?)^```/gms),
   ([, code]) => code,
 )
-const [building = '', installing] = INSTALL.replaceAll('$ ', '').split('\n')
+const building = INSTALL.replaceAll('$ ', '').trim().replace('\n', ' && ')
+const [REPOSITORY, DEPENDENCY] = [
+  /<repositories>.*<\/repositories>/s,
+  /<dependency>.*<\/dependency>/s,
+].map((part) => part.exec(MAVEN!)?.[0])
+const [, QUARKUS] =
+  /^```java\n(.*?)^```/ms.exec(readFileSync(join(root, 'docs/guide/moving.md'), 'utf8')) ?? []
+/** Maven would keep the jar of an earlier run, which has the same version. */
+const forgettingJar = 'rm -rf ~/.m2/repository/samsa/samsa'
 
 const built = temporaryFolder()
 const SAMSA_CACHE_DIR = temporaryFolder()
@@ -42,7 +50,18 @@ const SPRING_BOOTS = [
 async function project() {
   const TMPDIR = temporaryFolder()
   const MOVED = afterMove('MovedTest.java')
-  const snippets = { MOVED, JUNIT, MAVEN, GRADLE, RULE, EMBEDDED, BEAN, DYNAMIC }
+  const snippets = {
+    MOVED,
+    JUNIT,
+    REPOSITORY,
+    DEPENDENCY,
+    GRADLE,
+    RULE,
+    EMBEDDED,
+    BEAN,
+    DYNAMIC,
+    QUARKUS,
+  }
   const env = { TMPDIR, SAMSA_CACHE_DIR, CLASSPATH: CLASSPATH.join(delimiter) }
   const run = exampleIn('java', { ...snippets, ...env })
   await run(`cp -R '${root}'/tests/real/java/* '${built}'/* .`)
@@ -66,7 +85,7 @@ function pathWith(node?: string): string {
 
 if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
   test.before(async () => {
-    const command = building.replace('../samsa', `'${await builtClone()}'`)
+    const command = building.replaceAll('../samsa', `'${await builtClone()}'`)
     await runProgram('sh', ['-c', command], { cwd: built, isUnlimited: true })
   })
 
@@ -139,9 +158,9 @@ if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
 }
 
 function declareRepetitions(): void {
-  test('Maven installs the jar, and runs the example', async () => {
+  test('Maven finds the jar in the project, and runs the example', async () => {
     const { run } = await project()
-    assert.match(await run(`${installing} && ${mvn} test`), 'Tests run: 2, Failures: 0')
+    assert.match(await run(`${forgettingJar} && ${mvn} test`), 'Tests run: 2, Failures: 0')
   })
 
   if (skipOneUnless('Gradle', ['gradle']))
@@ -155,15 +174,29 @@ function declareRepetitions(): void {
       assert.match(await run('gradle --no-daemon test'), 'theTopicIsEmptyAtFirst PASSED')
     })
 
+  test('Quarkus gets its broker from the lines of the manual', async () => {
+    const { run, dirsLeft } = await project()
+    await run(`set -e
+      ${withSamsa('quarkus.xml')}
+      rm src/test/java/*
+      { printf 'package shop;\\n'; printf 'import %s;\\n' 'io.quarkus.test.common.*' 'java.util.*' 'samsa.*'; printenv QUARKUS; } > src/test/java/Kafka.java
+      mv QuarkusOrdersTest.java src/test/java`)
+    assert.match(await run(`${mvn} test`), 'Tests run: 1, Failures: 0')
+    assert.equal(dirsLeft(), [])
+  })
+
   if (skipOneUnless('Spring', ['spring'])) declareSpring()
 }
+
+const withSamsa = (pom: string) => `${forgettingJar}
+  printenv REPOSITORY > repository.xml; printenv DEPENDENCY > dependency.xml
+  sed -e '/<modelVersion>/r repository.xml' -e '/<dependencies> *$/r dependency.xml' ${pom} > pom.xml`
 
 async function springProject(boot: string, starter: string) {
   const { run, dirsLeft } = await project()
   await run(`set -e
-    ${installing}
-    printenv MAVEN > dependency.xml
-    sed 's/BOOT/${boot}/; s/STARTER/${starter}/; /<dependencies>/r dependency.xml' spring.xml > pom.xml
+    ${withSamsa('spring.xml')}
+    sed -i 's/BOOT/${boot}/; s/STARTER/${starter}/' pom.xml
     rm src/test/java/*`)
   return { run, dirsLeft }
 }
@@ -184,7 +217,7 @@ function declareSpring(): void {
         'printenv EMBEDDED BEAN DYNAMIC >> Shop.java && mv Shop.java Moves.java src/test/java',
       )
       const output = await run(`${mvn} test`)
-      assert.match(output, 'Tests run: 15, Failures: 0')
+      assert.match(output, 'Tests run: 17, Failures: 0')
       assert.match(output, 'the cluster outlives its client: true')
       assert.match(output, 'is not set to any of the clusters [east, west]')
       assert.not.match(output, 'could not be established')

@@ -2,7 +2,7 @@ package samsa;
 
 import java.io.*;
 import java.lang.reflect.Method;
-import java.net.URL;
+import java.net.*;
 import java.util.*;
 import java.util.function.UnaryOperator;
 
@@ -86,7 +86,10 @@ final class EmbeddedCluster extends SamsaCluster {
         Options given = new Options(new ArrayList<>(options));
 
         Map<String, String> config = new LinkedHashMap<>();
-        config.put("port", "" + firstOf(embedded.ports()));
+        boolean isKraft = isKraft(embedded, loader);
+        int firstPort = firstOf(embedded.ports());
+        // Spring's broker with KRaft ignores the ports, so several contexts may name the same ones.
+        config.put("port", "" + (isKraft && Arrays.stream(embedded.ports()).anyMatch(EmbeddedCluster::isTaken) ? 0 : firstPort));
         propertiesOf(embedded, resolve, loader).forEach((name, value) -> config.put((String) name, ((String) value).trim()));
         // Spring's broker empties these directories when it stops. Samsa would keep the data for the next run.
         config.remove("log.dir");
@@ -99,7 +102,6 @@ final class EmbeddedCluster extends SamsaCluster {
         List<String> all = new ArrayList<>();
         all.add("--default-config=num.partitions=" + embedded.partitions());
         int brokers = embedded.value() == 1 ? embedded.count() : embedded.value();
-        boolean isKraft = isKraft(embedded, loader);
         // Only Spring's broker with ZooKeeper replicates the topics that it creates on first use.
         all.add("--default-config=default.replication.factor=" + (isKraft || given.has(Options.BROKERS) ? 1 : brokers));
         if (!config.containsKey("broker.id") && !given.hasConfig("broker.id")) all.add("--default-config=node.id=0");
@@ -145,6 +147,15 @@ final class EmbeddedCluster extends SamsaCluster {
         Map<String, Object> defaults = new HashMap<>();
         if (spring != null) for (Method each : spring.getDeclaredMethods()) defaults.put(each.getName(), each.getDefaultValue());
         return (Boolean) defaults.getOrDefault("kraft", !defaults.containsKey("zookeeperPort"));
+    }
+
+    private static boolean isTaken(int port) {
+        try {
+            new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+            return false;
+        } catch (IOException cause) {
+            return true;
+        }
     }
 
     private static int firstOf(int[] ports) {

@@ -29,7 +29,7 @@ public @interface EmbeddedSamsa {
     /** The partitions of these topics, and of those that clients create by using them. */
     int partitions() default 2;
 
-    /** The port of each broker, where each follows the one before. 0 takes free ports. */
+    /** The port of each broker, where each follows the one before. 0 takes free ports, and with KRaft, so do ports that are in use. */
     int[] ports() default {0};
 
     /**

@@ -99,7 +99,11 @@ final class Program {
         for (String name : List.of("SAMSA_CACHE_DIR", "XDG_CACHE_HOME")) {
             if (variable(name) != null) return Path.of(variable(name)).toAbsolutePath();
         }
-        return Path.of(System.getProperty("user.home"), ".cache").toAbsolutePath();
+        // For a user without a name, the property may be "?".
+        for (String home : Arrays.asList(System.getProperty("user.home"), variable("HOME"))) {
+            if (home != null && new File(home).isAbsolute()) return Path.of(home, ".cache");
+        }
+        return Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
     }
 
     /** Users may share a cache, and none of them may run files that another one can change. */

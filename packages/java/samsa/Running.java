@@ -27,6 +27,8 @@ final class Running {
     private static final Set<Process> processes = ConcurrentHashMap.newKeySet();
 
     final String brokers, control, registry, accessFile;
+    /** PLAINTEXT if all listeners are known to have that security protocol, or else null. */
+    final String protocol;
     /** Null for the cluster of {@code samsa run}. */
     private final Process process;
     private final Thread log;
@@ -38,6 +40,7 @@ final class Running {
         control = (String) values.get(names[1]);
         registry = (String) values.get(names[2]);
         accessFile = (String) values.get(names[3]);
+        protocol = (String) values.get("security.protocol");
     }
 
     static Running start(List<String> options) {

@@ -7,6 +7,7 @@ import java.net.*;
 import java.nio.file.*;
 import java.util.*;
 import java.util.function.*;
+import java.util.stream.Stream;
 
 /**
  * A Kafka cluster for tests, with the lifetime of a container: it keeps its data from {@link #start} to
@@ -19,6 +20,11 @@ import java.util.function.*;
 public class SamsaCluster implements AutoCloseable {
     private static final String TOKEN_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
     static final String SPRING_ADDRESS = "spring.kafka.bootstrap-servers";
+    /** Which of the two forms wins depends on the release of Spring Boot. */
+    static final List<String> SPRING_PROTOCOLS = Stream.of("", "admin.", "consumer.", "producer.", "streams.")
+        .flatMap(client -> Stream.of(client, client + "properties."))
+        .map(prefix -> "spring.kafka." + prefix + "security.protocol")
+        .toList();
     /** The address for one kind of client wins over the general one, and may name a real cluster. */
     static final List<String> SPRING_ADDRESSES = List.of(
         SPRING_ADDRESS,
@@ -102,6 +108,9 @@ public class SamsaCluster implements AutoCloseable {
         config.remove("bootstrap.servers");
         if (running().registry != null) config.put("schema.registry.url", getSchemaRegistryUrl());
         config.forEach((name, value) -> add.accept("spring.kafka.properties." + name, () -> value));
+        // The application's properties may name the protocol of production, also for one kind of client.
+        Object protocol = config.getOrDefault("security.protocol", running().protocol);
+        if (protocol != null) for (String name : SPRING_PROTOCOLS) add.accept(name, () -> protocol);
     }
 
     /**

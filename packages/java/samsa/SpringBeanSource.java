@@ -39,6 +39,7 @@ final class SpringBeanSource extends MapPropertySource {
         marked.removeIf(bean -> beans.size() > 1 && !isMarked(bean, context));
         Map<String, Object> unknown = new HashMap<>();
         for (String name : SamsaCluster.SPRING_ADDRESSES) unknown.put(name, null);
+        for (String name : SamsaCluster.SPRING_PROTOCOLS) unknown.put(name, null);
         context.getEnvironment().getPropertySources()
             .addFirst(new SpringBeanSource(context, marked.isEmpty() ? beans : marked, unknown));
     }

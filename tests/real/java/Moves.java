@@ -177,3 +177,18 @@ class SeveralClustersTest {
         }
     }
 }
+
+/** The properties of production demand TLS, and two contexts name one port. */
+@SpringBootTest(properties = {"spring.kafka.security.protocol=SSL", "spring.kafka.producer.security.protocol=SSL"})
+abstract class AsInProduction {
+    @Test
+    void theProducerReachesTheCluster(@Autowired KafkaTemplate<String, String> template) throws Exception {
+        assertEquals(0, template.send("returns", "a book").get().getRecordMetadata().offset());
+    }
+}
+
+@EmbeddedSamsa(kraft = true, ports = 29_092, topics = {"orders", "returns"})
+class FirstOnItsPortTest extends AsInProduction {}
+
+@EmbeddedSamsa(kraft = true, ports = 29_092, topics = {"orders", "returns", "refunds"})
+class SecondOnItsPortTest extends AsInProduction {}
