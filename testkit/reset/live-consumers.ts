@@ -248,7 +248,7 @@ export function liveConsumers(ports: Ports) {
     if (isFetch(call)) {
       if (absentSenders(call).length > 0)
         return { ...call, handle: (request) => rejectFetch({ ...call, request }) }
-      const checked = call.handler.api === Fetch ? positions.following(call) : call
+      const checked = call.handler.api === Fetch ? positions.followingFetch(call) : call
       return members.areThere() ? throughReset(checked) : checked
     }
     const { memberId, groupId } = fieldsOf(call.request)
@@ -275,6 +275,7 @@ export function liveConsumers(ports: Ports) {
     if (ofMembers.has(name) || mayBeAway) return then((response) => toMember(call, node, response))
     if (name === 'OffsetFetch' && (members.hasReturned(call) || isFromAbsent(call)))
       return then((response) => starts.note(call, response))
+    if (name === 'ListOffsets') positions.noteListOffsets(call)
     if (name === 'ListOffsets' && starts.areWanted())
       return then((response) => starts.moved(call, response))
     return call
@@ -288,7 +289,7 @@ export function liveConsumers(ports: Ports) {
     /** Call it when the topics are new, and before clients go on. */
     noteReset(ends: Ends, kept: readonly string[]): void {
       const clientIds = new Set(members.all().map(({ clientId }) => clientId))
-      positions.noteReset((clientId) => clientIds.has(clientId), kept)
+      positions.noteReset((clientId) => clientIds.has(clientId), kept, ends)
       resets++
       // A client that is still away may be joining because of the error after the previous reset.
       const stillAway = new Set(Array.from(members.away, ({ clientId }) => clientId))

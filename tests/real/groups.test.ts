@@ -41,17 +41,10 @@ const ownedBy = ({ lines: output }: Program): string[] =>
     ?.split(',') ?? []
 
 if (skipUnless('kcat', 'python-librdkafka')) {
-  test('a consumer without a group reads each record that is written after a reset', async () => {
+  test('consumers without a group read each record that is written after a reset', async () => {
     await using own = await startCluster({ topics: { orders: {} } })
-    const kcat = start('kcat', [
-      '-Cuq',
-      '-b',
-      own.bootstrapServers,
-      '-t',
-      'orders',
-      '-o',
-      'beginning',
-    ])
+    const reading = ['-Cuq', '-b', own.bootstrapServers, '-t', 'orders', '-o', 'beginning']
+    const kcats = [start('kcat', reading), start('kcat', reading)]
     const written: string[] = []
     for (const count of [2, 3, 3, 1]) {
       const values = lines(count, written.length)
@@ -60,11 +53,13 @@ if (skipUnless('kcat', 'python-librdkafka')) {
         'orders',
         values.map((value) => ({ value })),
       )
-      await kcat.line(RegExp(`^${written.at(-1)}$`))
-      assert.equal(kcat.lines, written)
+      for (const kcat of kcats) {
+        await kcat.line(RegExp(`^${written.at(-1)}$`))
+        assert.equal(kcat.lines, written)
+      }
       await own.reset()
     }
-    await kcat.kill()
+    for (const kcat of kcats) await kcat.kill()
   })
 
   test('two librdkafka members share the partitions, and one gets all when the other leaves', async () => {
