@@ -72,7 +72,14 @@ export function registryTarget(
         await registry.register(subject, schema)
       })
       const placed = await registry.find(subject, schema)
-      if (isDeleted) await registry.delete(subject, placed.version)
+      if (isDeleted) {
+        await registry.delete(subject, placed.version).catch((why: unknown) => {
+          throw prefixed(
+            `the source has deleted version ${placed.version} of ${subject}, so delete it in the target, too, and copy again`,
+            why,
+          )
+        })
+      }
       onAdded({ subject, version: placed.version, id: placed.id })
       return placed
     },

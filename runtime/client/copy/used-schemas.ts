@@ -38,7 +38,9 @@ function createBringer(source: RegistryClient, target: SchemaTarget) {
   /** @param as - its subject in the target; absent for a reference, which a registry accepts only if it is not deleted */
   async function bring(subject: string, version: number, as?: string): Promise<Placed> {
     const name = as ?? subject
-    const key = JSON.stringify([subject, version, name])
+    const live = (await unlessMissing(source.versions(subject))) ?? []
+    const isDeleted = as !== undefined && !live.includes(version)
+    const key = JSON.stringify([subject, version, name, isDeleted])
     const known = brought.get(key)
     if (known !== undefined) return known
     const original = await source.version(subject, version, true)
@@ -48,8 +50,6 @@ function createBringer(source: RegistryClient, target: SchemaTarget) {
       references.push({ ...each, version: placed.version })
     }
     const schema = { schema: original.schema, schemaType: original.schemaType, references }
-    const live = (await unlessMissing(source.versions(subject))) ?? []
-    const isDeleted = as !== undefined && !live.includes(version)
     let placed = await target.find(name, schema, isDeleted)
     if (placed === undefined) {
       const earlier = live.findLast((each) => each < version)
