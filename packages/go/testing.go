@@ -76,13 +76,14 @@ func (c *Cluster) enter(name string, mayWait bool) bool {
 // A test has no slot during its cleanup if it had a parallel subtest.
 func withoutSlot(t T, wait func()) {
 	wait = sync.OnceFunc(wait)
-	if test, ok := t.(*testing.T); ok {
+	// The context has ended during the cleanup, which must not start subtests.
+	if test, ok := t.(*testing.T); ok && test.Context().Err() == nil {
 		test.Run("samsa-waits", func(t *testing.T) {
 			t.Cleanup(wait)
 			t.Run("for-reset", func(t *testing.T) { t.Parallel() })
 		})
 	}
-	// A pattern of -run may have left the subtest out.
+	// -run or -failfast may have left the subtest out.
 	wait()
 }
 
