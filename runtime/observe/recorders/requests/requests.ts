@@ -36,7 +36,7 @@ type Hit = {
   fault: string
   /** The request was recorded as pending, so its end must be recorded, too. */
   isShown: boolean
-  /** Its client has disconnected, and that was recorded as its end. */
+  /** Its connection has closed, and that was recorded as its end. */
   hasLeft?: true
   stopWatching?: (() => void) | undefined
 }
@@ -82,7 +82,7 @@ function createRecording(observed: ObservedNode) {
     record([fault], true)
     hit.stopWatching = seen.caller.disconnectSignal?.onDisconnect(() => {
       hit.hasLeft = true
-      record([`${fault}, and the client has left`], false)
+      record([`${fault}, and the connection has closed`], false)
     })
   }
 

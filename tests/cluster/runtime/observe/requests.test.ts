@@ -159,7 +159,7 @@ test('a silenced request ends when its client leaves, and the sums outlive a res
     () => recorded({ apis: ['ListGroups'] }),
     (all) => all.some(hasEnded),
   )
-  assert.equal(events.find(hasEnded)?.faults, ['never responds, and the client has left'])
+  assert.equal(events.find(hasEnded)?.faults, ['never responds, and the connection has closed'])
   const sums = async () =>
     (await call('requestSums')).filter(({ clientId }: RequestSum) => clientId === 'leaves')
   const before = await sums()
