@@ -26,6 +26,11 @@ export function txnShardOf({ topic }: TxnEnv, transactionalId: string): TxnShard
  * than returning CONCURRENT_TRANSACTIONS, because a client retries only after 20 ms or more.
  */
 const END_WAIT_MS = 100
+/**
+ * The syncs of a busy disk can take longer, and franz-go repeats a rejected write only after 5 s. So requests also wait
+ * until the last record is this old. After that, a partition is probably offline, and they would only hold connections.
+ */
+const SLOW_END_MS = 1_000
 
 function find(env: TxnEnv, transactionalId: string): TxnScope {
   const shard = txnShardOf(env, transactionalId)
@@ -48,7 +53,8 @@ export async function whenFree<T>(
   act: (scope: TxnScope) => Promise<T>,
 ): Promise<T> {
   const { clock } = env
-  const deadline = clock.monotonic() + END_WAIT_MS
+  const { appendedAt } = find(env, transactionalId).txn
+  const deadline = Math.max(clock.monotonic() + END_WAIT_MS, appendedAt + SLOW_END_MS)
   for (;;) {
     const leftMs = deadline - clock.monotonic()
     await waitWhileBusy(find(env, transactionalId).txn, clock, leftMs)

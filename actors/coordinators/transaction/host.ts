@@ -77,6 +77,7 @@ export function hostTransactions(ports: TxnHostPorts) {
           invariant(txn.respond === undefined, 'an id stores one request at a time')
           txn.transaction = next
           txn.partitions = partitions
+          txn.appendedAt = clock.monotonic()
           txn.respond = resolve
           actor.send({ type: step })
         },

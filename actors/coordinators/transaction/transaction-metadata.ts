@@ -17,6 +17,8 @@ export type TxnMetadata = {
    */
   transaction: Transaction
   partitions: PartitionSet
+  /** When this broker appended that state, by the monotonic clock. */
+  appendedAt: number
   /** Exists while a record waits to be replicated, and while a transaction is open or ending. */
   actor: HostedActor<typeof chart> | undefined
   /**
@@ -38,6 +40,7 @@ export const newTxnMetadata = (
   transactionalId,
   transaction,
   partitions,
+  appendedAt: Number.NEGATIVE_INFINITY,
   actor: undefined,
   respond: undefined,
   waiting: undefined,

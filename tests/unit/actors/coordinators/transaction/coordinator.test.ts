@@ -228,6 +228,25 @@ for (const [name, request] of Object.entries(nextRequests)) {
   }
 }
 
+test('the next transaction waits for slow markers, but only briefly for stuck ones', async () => {
+  for (const [isStuck, expected] of [
+    [false, undefined],
+    [true, 'CONCURRENT_TRANSACTIONS'],
+  ] as const) {
+    const { on, it } = await coordinated({}, { verdict: undefined })
+    const producer = (await outcome(
+      on,
+      it.endTransaction(ending(await begun(on, it)), 2),
+    )) as Producer
+    if (isStuck) await on.clock.advance(1_500)
+    const adding = it.addPartitions({ transactionalId, producer, partitions: [orders(1)] }, 2)
+    adding.catch(() => {})
+    await on.clock.advance(700)
+    for (const requested of on.asked) requested.answer('NONE')
+    assert.is(await outcome(on, adding), expected)
+  }
+})
+
 test('markers go to the partitions that lack them, until all have one', async () => {
   const { on, it } = await coordinated({}, { verdict: undefined })
   const producer = await begun(on, it, [orders(0), orders(2)])

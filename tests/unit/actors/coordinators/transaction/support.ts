@@ -213,6 +213,6 @@ export async function outcome<T>(on: World, inFlight: Promise<T>): Promise<T | E
     .finally(() => {
       isOver = true
     })
-  for (let ms = 0; ms < 500 && !isOver; ms += 5) await on.clock.advance(5)
+  for (let ms = 0; ms < 1_500 && !isOver; ms += 5) await on.clock.advance(5)
   return result
 }
