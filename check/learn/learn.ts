@@ -28,6 +28,10 @@ export type RequestSeries = {
   hasResponse?: boolean
   /** Its proxy can respond with an error. */
   isRejectable?: boolean
+  /** Its drivers do not repeat a statement by themselves. */
+  isPostgres?: boolean
+  /** Its requests contain an id of the input. */
+  hasInput?: boolean
 }
 
 export type Baseline = KnownBehaviour &
@@ -42,6 +46,7 @@ export type Baseline = KnownBehaviour &
     /** How many inputs `--drive` reports. */
     acknowledged: number
     series: RequestSeries[]
+    irregularSorts: number
     groups: string[]
     /** How far the application fetches each partition. */
     positions: Map<string, number>

@@ -20,8 +20,6 @@ export type ObservedRun = {
 }
 
 const VALUES_MAX = 500
-/** Encrypted requests of one kind differ by a few bytes. */
-const LENGTH_STEP = 32
 /** How long the application may clean up after its last output. */
 const AFTERMATH_MS = 500
 
@@ -48,7 +46,7 @@ export function wordPatternOf(values: readonly string[]): RegExp {
   return new RegExp(`(?<![A-Za-z\\d])(?:${escaped.join('|') || '(?!)'})(?![A-Za-z\\d])`)
 }
 
-/** Requests have one shape if they have the same words, apart from input values and words that only one run has. */
+/** Requests have one shape if they have the same words, apart from input values and words that only one run has. Encrypted ones all have the same. */
 function shaping(first: ObservedRun, second: ObservedRun) {
   const again = valuesIn(second)
   const pattern = wordPatternOf(
@@ -67,7 +65,7 @@ function shaping(first: ObservedRun, second: ObservedRun) {
   )
   function shapeOf(text: string): string {
     const words = wordsIn(text).filter((word) => vocabularies.every((each) => each.has(word)))
-    return `${hasInput(text)} ${[...new Set(words)].join() || Math.round(text.length / LENGTH_STEP)}`
+    return `${hasInput(text)} ${[...new Set(words)]}`
   }
   return { hasInput, shapeOf }
 }
@@ -105,7 +103,8 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
       sortOf,
     )
   const inFirst = workIn(first)
-  const sorts = [...workIn(second)].flatMap(([sort, all]) => {
+  const inSecond = workIn(second)
+  const sorts = [...inSecond].flatMap(([sort, all]) => {
     const [one] = all
     // A request that one run did not need, such as the login of a further connection, may not come again.
     const count = Math.min(all.length, inFirst.get(sort)?.length ?? 0)
@@ -117,6 +116,7 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
       proxy: one.proxy,
       hasInput: hasInput(one.request),
       hasResponse: all.some(({ response }) => response !== ''),
+      isPostgres: one.isPostgres === true,
       isRejectable: all.some((each) => each.isRejectable),
     }
   })
@@ -132,6 +132,10 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
   )
   return {
     series,
+    /** How many sorts came in only one of the runs. */
+    irregularSorts: [...inFirst.keys(), ...inSecond.keys()].filter(
+      (sort) => sort && !names.has(sort),
+    ).length,
     seriesOf: (exchange: ProxyExchange) => names.get(sortOf(exchange)),
     pollMs: pollMsOf(first),
     /** The programs that find their work by polling a database, as the relay of an outbox does. */

@@ -19,6 +19,7 @@ export type ProxyExchange = {
   response: string
   /** The proxy knows its protocol, so it can get an error response. */
   isRejectable: boolean
+  isPostgres?: boolean
   place?: InjectionPoint
 }
 
@@ -30,7 +31,13 @@ type HeldFault = {
 }
 
 /** The retries that were broken so far. `activities` is the journal's count after the last one. */
-type Outage = { sinceMs: number; series: string; retries: number; activities: number }
+type Outage = {
+  sinceMs: number
+  series: string
+  bytes: number
+  retries: number
+  activities: number
+}
 
 type Ports = {
   journal: RunJournal
@@ -44,8 +51,8 @@ type Ports = {
 /** A finding shows no other part of a request. */
 const VERB = /^(GET|POST|PUT|PATCH)(?= )|(SELECT|INSERT|UPDATE|DELETE|BEGIN|COMMIT)\b/i
 export const BYTES_KEPT = 4_096
-/** This outlasts the drivers that retry a few times by themselves. */
-const OUTAGE = { retries: 12, ms: 12_000 }
+/** This outlasts the drivers that retry a few times by themselves. A retry differs in length by at most `bytes`. */
+const OUTAGE = { retries: 12, ms: 12_000, bytes: 32 }
 const EXCHANGES_MAX = 10_000
 
 const extended = (text: string, bytes: Buffer) =>
@@ -62,8 +69,9 @@ function hold(fault: HeldFault | undefined, bytes: Buffer, isResponse: boolean) 
 }
 
 /** A driver may hide a broken connection from the application, so its retries break too, until the application goes on. */
-function isInOutage({ outage, journal, clock }: Watch, place: InjectionPoint | undefined): boolean {
+function isInOutage({ outage, journal, clock }: Watch, { place, request }: ProxyExchange): boolean {
   if (outage === undefined || !place?.numbers.has(outage.series)) return false
+  if (Math.abs(request.length - outage.bytes) > OUTAGE.bytes) return false
   const isOver = outage.retries >= OUTAGE.retries || clock.monotonic() - outage.sinceMs > OUTAGE.ms
   if (isOver || journal.activities !== outage.activities) return false
   journal.tell('the connection breaks again at each retry, for a while')
@@ -131,11 +139,12 @@ function gatesOf(watch: Watch, proxy: string, by: SendingProgram) {
     const passed = postgres.request(bytes)
     const error = postgres.isPostgres() ? undefined : errorResponseTo(exchange.request, before)
     exchange.isRejectable ||= error !== undefined
+    exchange.isPostgres = postgres.isPostgres()
     const { place } = exchange
     if (place && error) place.errorResponse = error.words
     if (place && postgres.isPostgres()) place.errorResponse = `the error ${DEADLOCK} (deadlock)`
     const fault = faultAt(watch, place)
-    if (fault === undefined && isInOutage(watch, place)) return Promise.resolve('disconnect')
+    if (fault === undefined && isInOutage(watch, exchange)) return Promise.resolve('disconnect')
     return error && fault?.effect.rejects
       ? fault.released.then(() => reject(exchange, error.bytes, bytes))
       : hold(fault, passed, false)
@@ -165,9 +174,10 @@ export function watchExchanges(ports: Ports) {
       return { release }
     },
     /** Call this in the step that releases a held request, before the application can retry it. */
-    beginOutage(series: string): void {
+    beginOutage(series: string, broken: InjectionPoint): void {
+      const bytes = watch.all.find(({ place }) => place === broken)?.request.length ?? 0
       const { activities } = ports.journal
-      watch.outage = { sinceMs: ports.clock.monotonic(), series, retries: 0, activities }
+      watch.outage = { sinceMs: ports.clock.monotonic(), series, bytes, retries: 0, activities }
     },
   }
 }

@@ -35,11 +35,11 @@ export function gapOf({ programs, uncovered }: Check, baseline: Baseline): strin
   const [idle] = programs.result ? proxiesWithoutWork(programs, baseline) : []
   return (
     idle &&
-    `its result changes, but it sends nothing to the proxy of ${idle} meanwhile. Its driver may bypass the proxy: let it stay at that address. If its work does not use ${idle}, leave --proxy ${idle} out`
+    `its result changes, but the proxy of ${idle} gets no requests meanwhile, or only polls. Its driver may bypass the proxy: let it stay at that address. If it stores nothing there, give --ignore-address ${programs.proxies.find(({ name }) => name === idle)?.port} in place of --proxy ${idle}`
   )
 }
 
-export function whyNoPass(outcomes: FaultOutcomes): string | undefined {
+export function whyNoPass(baseline: Baseline, outcomes: FaultOutcomes): string | undefined {
   const tried = triedIn(outcomes)
   const [first] = outcomes.values()
   if (tried.length === 0)
@@ -52,10 +52,12 @@ export function whyNoPass(outcomes: FaultOutcomes): string | undefined {
   const kills = tried.filter(({ kind }) => kind.harm === 'kill')
   if (kills.length > 1 && kills.every((each) => outcomes.get(each)?.lacksIds))
     return 'after each kill, --drive failed without printing an id, so nothing had to arrive. Let it send one input after the other, print each id at once, and go on after an error'
-  // A kind of proxied request may have occurred in both runs by chance. The pass then mentions it.
-  const hasOtherSort = ({ api, name, target }: PlannedFault) =>
-    api === 'Proxy' && tried.some((each) => each.name === name && each.target === target)
-  const unmet = unmetIn(outcomes).find((fault) => !hasOtherSort(fault))
+  // A request such as the login of a further connection may have come in both runs by chance. The pass then mentions it.
+  const mayBeByChance = ({ api, name, target, series }: PlannedFault) =>
+    api === 'Proxy' &&
+    !baseline.series.some((each) => each.name === series && each.hasInput) &&
+    tried.some((each) => each.name === name && each.target === target)
+  const unmet = unmetIn(outcomes).find((fault) => !mayBeByChance(fault))
   return (
     unmet &&
     `${unmet.id} could not be tried, because that request did not come. Let --before reset all that the application keeps`
@@ -82,6 +84,10 @@ export function coverageOf(
     ...kindsOf([...outcomes.keys()]).filter((name) => !kindsOf(tried).includes(name)),
     ...unmetIn(outcomes).map(({ id }) => id),
     settings.replay !== undefined && 'all other faults',
+    baseline.irregularSorts > 0 && 'proxied requests that came in only one run without faults',
+    baseline.progress.size > 0 &&
+      !baseline.series.some(({ api }) => api === 'Fetch') &&
+      'a new group that starts at the latest offset (it reads no record of the setup)',
     emptyTopics.length > 0 && `${listed(emptyTopics)} (empty without faults)`,
     offlinePrograms.length > 0 && `${listed(offlinePrograms)} (never connected)`,
     idleProxies.length > 0 && `${listed(idleProxies)} (no request during the work)`,

@@ -40,7 +40,7 @@ export type FaultKind = {
   rejectsBatch?: true
   /** The request gets an error response, so the proxy must know its protocol. */
   rejectsAtProxy?: true
-  /** The driver's retries fail too. That stands in for an error response if the proxy does not know the protocol. */
+  /** The driver's retries fail too, so that the error reaches the application. */
   breaksRetries?: true
   /** The groups have never committed. With all other faults, they seem to have done so before the input came. */
   isNewGroup?: true

@@ -63,7 +63,8 @@ const rules: readonly [fits: (state: TrialState) => boolean, step: TrialStep][] 
   [(f) => f.isComplete && ((f.hasRead && f.isPastCommit) || f.isOverdue), 'judge'],
   [(f) => f.isComplete, 'wait'],
   // Something is missing.
-  [(f) => f.mayRecover && !hasInputLeft(f) && f.isPastRetry, 'restart'],
+  [(f) => f.mayRecover && !f.mayHalt && !hasInputLeft(f) && f.isPastRetry, 'restart'],
+  [(f) => f.mayRecover && !hasInputLeft(f) && f.isPastRetry && f.isPastJobs, 'stalled'],
   [(f) => f.isCommitted === true && f.isPastRetry && f.isPastJobs, 'judge'],
   [(f) => f.mayHalt && !f.isCommitted && (f.isPastHalt || f.isOverdue), 'stalled'],
   [(f) => f.isOverdue && !hasInputLeft(f), 'judge'],

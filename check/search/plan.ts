@@ -36,7 +36,9 @@ function numbersAt(
 ): number[] {
   const middle = Math.ceil(count / 2)
   if (position !== 'eachStep') return [{ first: 1, middle, last: count }[position]]
-  const length = Math.min(Math.ceil(count / (inputs || count)), stepsOfInputMax(api))
+  // Fewer requests than inputs belong to a batch, and each may be another statement.
+  const steps = api === 'Proxy' && count < inputs ? count : Math.ceil(count / (inputs || count))
+  const length = Math.min(steps, stepsOfInputMax(api))
   return Array.from({ length }, (_, step) => 1 + ((middle - 1 + step) % count))
 }
 
@@ -75,7 +77,7 @@ function canGet(kind: FaultKind, series: RequestSeries, all: readonly RequestSer
   const { api, name, isRejectable = false, hasResponse = true } = series
   if (kind.rejectsAtProxy) return isRejectable
   if (kind.breaksRetries)
-    return !all.some((each) => each.isRejectable && targetOf(each.name) === targetOf(name))
+    return !all.some((each) => each.isPostgres && targetOf(each.name) === targetOf(name))
   return hasResponse || !kind.effect?.(api).after
 }
 

@@ -100,7 +100,9 @@ export async function findResult(
   }
   const reason =
     ending ??
-    (hasFindings ? undefined : (gapOf(check, baseline()) ?? report.reason ?? whyNoPass(outcomes)))
+    (hasFindings
+      ? undefined
+      : (gapOf(check, baseline()) ?? report.reason ?? whyNoPass(baseline(), outcomes)))
   const verdict = hasFindings ? 'failed' : reason === undefined ? 'passed' : 'none'
   return {
     verdict,

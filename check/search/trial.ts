@@ -83,7 +83,10 @@ async function finish(
   /** No supervisor restarts a process that only stops working. The restart still shows whether it also loses records. */
   async function onStall(): Promise<void> {
     if (kind.errorReaches !== 'application') return
-    const seen = judgeRun(played, await run.readOutput(true), await stuckStepsOf(run, 'stalled'))
+    const output = await run.readOutput(true)
+    // It may have set the record aside as a dead letter.
+    if (judgeRun(played, output, undefined).type === 'right') return
+    const seen = judgeRun(played, output, await stuckStepsOf(run, 'stalled'))
     if (seen.type === 'wrong' && seen.finding.kind === 'stuck') stall = seen
   }
   let step = await supervise({ ...briefly, mayHalt, isOver: isLate }, onStall)
@@ -163,7 +166,7 @@ async function play(trial: Trial, run: CheckRun): Promise<TrialOutcome> {
   const linesAtFault = await run.readResult(true)
   release()
   journal.noteActivity('the end of the fault')
-  if (kind.breaksRetries) run.exchanges.beginOutage(series)
+  if (kind.breaksRetries) run.exchanges.beginOutage(series, point)
   const outcome = await finish(
     { check, run, baseline, fault, place: point, linesAtFault },
     supervisor,

@@ -103,9 +103,11 @@ export function checkVariableName(option: string, name: string, example: string)
     )
 }
 
-/** @returns the name of a variable that `--proxy` accepts, and whose address has this port */
-export const variableWithPort = (port: number, env: NodeJS.ProcessEnv): string | undefined =>
-  Object.entries(env).find(([name, value = '']) => parse(name, value, env)?.port === port)?.[0]
+/** @returns the variables that `--proxy` accepts, and whose addresses have this port */
+export const variablesWithPort = (port: number, env: NodeJS.ProcessEnv): string[] =>
+  Object.entries(env).flatMap(([name, value = '']) =>
+    parse(name, value, env)?.port === port ? name : [],
+  )
 
 export function addressIn(name: string, env: NodeJS.ProcessEnv): ProxiedAddress {
   checkVariableName('--proxy', name, 'DATABASE_URL')

@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises'
 import { type HostAndPort, hostAndPort, isLoopback } from '../../util/ip-addresses.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { TcpProxy } from '../model/ports.ts'
-import { variableWithPort } from './address.ts'
+import { variablesWithPort } from './address.ts'
 
 export type IsIgnored = (peer: HostAndPort) => boolean
 
@@ -12,12 +12,12 @@ async function ignoring(given: string): Promise<IsIgnored> {
   const [, name, port] = /^(?:\[?([\w.:-]+?)\]?:)?(\d{1,5})$/.exec(given) ?? []
   if (port === undefined || Number(port) >= 2 ** 16)
     throw new UserError(
-      `--ignore-address ${given}: give a port, or a host with its port, such as localhost:4318`,
+      '--ignore-address: give only a port, or a host with its port, such as localhost:4318',
     )
   const found = await (name === undefined
     ? undefined
     : lookup(name, { all: true }).catch(() => {
-        throw new UserError(`--ignore-address ${given}: the host is unknown; give only the port`)
+        throw new UserError('--ignore-address: a host is unknown; give only its port')
       }))
   const hosts = found?.map(({ address }) => address)
   const isAt = (host: string) =>
@@ -45,8 +45,15 @@ export const explainingPeers =
     if (isIgnored(peer) || ownPorts.includes(peer.port)) return undefined
     const address = hostAndPort(peer)
     const bypassed = proxies.find(({ port }) => port === peer.port)?.name
-    const remedy = bypassed
-      ? `It may bypass the proxy of ${bypassed}. Let the driver stay at that address, as directConnection=true does for MongoDB`
-      : `Give --proxy ${variableWithPort(peer.port, env) ?? 'with the variable that holds this address'}`
+    const other = variablesWithPort(peer.port, env).find(
+      (each) => !proxies.some(({ name }) => name === each),
+    )
+    const remedies = [
+      bypassed &&
+        `It may bypass the proxy of ${bypassed}. Let the driver stay at that address, as directConnection=true does for MongoDB`,
+      (other ?? !bypassed) &&
+        `${bypassed ? 'Or give' : 'Give'} --proxy ${other ?? 'with the variable that holds this address'}`,
+    ]
+    const remedy = remedies.filter(Boolean).join('. ')
     return `no fault reaches its connection to ${address}. ${remedy}. If its work does not depend on that connection, give --ignore-address ${address}`
   }

@@ -14,12 +14,13 @@ const socketOptions = { allowHalfOpen: true, noDelay: true }
 /** PostgreSQL's SSLRequest. The server responds with S or N. */
 const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex')
 const DECLINED =
-  'The proxy has declined TLS, to read the statements. If the application needs TLS, add sslmode=require to'
+  'The proxy has declined TLS, to read the statements. If the application needs TLS, set PGSSLMODE=require'
 
 /** Does what a client does with `sslmode=prefer`, which checks no certificate. So nothing leaves the machine less protected. */
 async function withTlsIfOffered(server: Socket, host: string): Promise<Socket> {
   server.write(SSL_REQUEST)
-  const [response] = await once(server.resume(), 'data')
+  const [response] = await Promise.race([once(server.resume(), 'data'), once(server, 'end')])
+  if (response === undefined) throw new Error('the server has closed the connection')
   if (String(response) !== 'S') return server
   return connectTls({
     socket: server,
@@ -50,11 +51,12 @@ export async function openProxy(
 ) {
   const sockets = new Set<Socket>()
   let failure: string | undefined
-  let hasDeclinedTls = false
+  /** The latest client that was declined TLS has sent nothing after that. */
+  let isTlsMissed = false
   const proxy: TcpProxy = {
     name,
     port,
-    failure: () => failure ?? (hasDeclinedTls ? `${DECLINED} ${name}` : undefined),
+    failure: () => failure ?? (isTlsMissed ? DECLINED : undefined),
     disconnectAll() {
       for (const each of sockets) each.destroy()
     },
@@ -81,10 +83,10 @@ export async function openProxy(
     function request(bytes: Buffer): ReturnType<ProxyGate> {
       const declines = isFirst && !demandsTls && bytes.equals(SSL_REQUEST)
       isFirst = false
+      isTlsMissed = declines
       return declines ? declineTls().catch(() => 'disconnect') : (gates?.request(bytes) ?? bytes)
     }
     async function declineTls(): Promise<ProxyAction> {
-      hasDeclinedTls = true
       requests.unpipe(server)
       server.unpipe(responses)
       const upstream = await withTlsIfOffered(server, host)

@@ -36,7 +36,7 @@ function assertFinds(result: CheckResult, ...causes: string[]) {
 
 test('work that a timer does later is awaited, and the advice names the program at fault', async () => {
   const programs = { orders: shop('fills-box'), relay: shop('deletes-then-sends') }
-  const [outbox, inbox, byTimer, marks, stalls, late] = await Promise.all([
+  const [outbox, inbox, byTimer, marks, stalls, late, relay] = await Promise.all([
     check({ programs, ...withRows, bail: true }),
     check(
       { command: shop('inbox'), ...withRows, replay: 'kill-before:OffsetCommit:1' },
@@ -46,6 +46,7 @@ test('work that a timer does later is awaited, and the advice names the program 
     check({ command: shop('marks-then-sends'), before, bail: true }),
     check({ command: shop('retries-with-next'), replay: 'final-error:Produce:3' }),
     check({ command: shop('retries-late'), replay: 'final-error:Produce:3' }),
+    check({ command: shop('relay-ends'), before, replay: 'final-error:Produce:2' }),
   ])
   const { advice } = assertFinds(outbox, 'forgotten-before-send')
   assert.match(advice, process.platform === 'linux' ? /^relay sends/ : /sends/)
@@ -55,6 +56,7 @@ test('work that a timer does later is awaited, and the advice names the program 
   assertFinds(marks, 'skipped-redelivery')
   assert.match(assertFinds(stalls, 'stuck').subject, /^billing never writes .*o3/)
   assertFinds(late)
+  assertFinds(relay, 'stuck')
 })
 
 async function checkApi(name: string, replay: string, more: CheckOptions = {}) {
@@ -142,7 +144,7 @@ test('an error may go to the caller, but acknowledged or committed input must ar
 
 test('a request gets faults whatever its bytes are, and a pass needs faults at each connection', async () => {
   const [swallowing, careful, bypassing, unproxied, ignored, idle] = await Promise.all([
-    checkWithStore('swallows-binary-errors', 'outage:STORE_URL/1:2'),
+    checkWithStore('swallows-binary-errors', 'outage:STORE_URL/1:3'),
     checkWithStore('checks-binary-errors', 'outage:STORE_URL/1:2'),
     checkWithStore('bypasses-proxy', 'kill-before:OffsetCommit:1'),
     checkWithStore('checks-status', 'kill-before:OffsetCommit:1', { isProxied: false }),
@@ -157,7 +159,7 @@ test('a request gets faults whatever its bytes are, and a pass needs faults at e
   assertFinds(ignored)
   assert.match(
     String(idle.reason),
-    'its result changes, but it sends nothing to the proxy of STORE_URL',
+    'its result changes, but the proxy of STORE_URL gets no requests',
   )
   assert.equal([bypassing.verdict, idle.verdict], ['none', 'none'])
   if (process.platform !== 'linux') return

@@ -66,6 +66,11 @@ const services = {
     await consume((id) => touch(`box/${id}`))
     await forEachInBox(4_000, (id) => renameSync(`box/${id}`, `rows/${id}`))
   },
+  /** Only a restart would send the rest of the box. */
+  async 'relay-ends'() {
+    await consume((id) => touch(`box/${id}`))
+    await forEachInBox(300, (id) => send(id).then(() => rmSync(`box/${id}`))).catch(() => {})
+  },
   'marks-then-sends': () =>
     consume(async (id) => {
       if (existsSync(`box/${id}`)) return

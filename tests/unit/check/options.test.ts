@@ -95,7 +95,12 @@ test('a pass needs each required fault, or another place of its series', () => {
   const right = { type: 'right', hasDuplicates: false } as const
   const ids = ['kill-before:Produce:2', 'kill-after:Produce:2', 'kill-after:Produce:1']
   const after = (...outcomes: TrialOutcome[]) =>
-    String(whyNoPass(new Map(outcomes.map((each, at) => [parseFault(ids[at]!, []), each]))))
+    String(
+      whyNoPass(
+        { series: [] } as never,
+        new Map(outcomes.map((each, at) => [parseFault(ids[at]!, []), each])),
+      ),
+    )
   assert.match(after(right, late), /the time was over, and a pass needs 1 more fault/)
   assert.match(after(right, notMet), /kill-after:Produce:2 could not be tried/)
   assert.is(after(right, notMet, right), 'undefined')
@@ -124,7 +129,7 @@ test('if each input causes two writes, a pass needs an error at both, and at eac
 
 test('a pass needs an error response only where the proxy can give one, and names the rest', () => {
   const series = [
-    { name: 'DB/1', api: 'Proxy', count: 3, isRejectable: true },
+    { name: 'DB/1', api: 'Proxy', count: 3, isRejectable: true, isPostgres: true },
     { name: 'REDIS/1', api: 'Proxy', count: 3 },
   ]
   const baseline = {
