@@ -61,6 +61,8 @@ const LISTENER_ERRORS_SINCE = 6
  * get that error: @platformatic/kafka asks the same broker again, until it gives up.
  */
 const FRANZ_GO = 'kgo'
+/** Its producer needs no epoch, and asks only every 5 s, also after that error. So a later request gets the guess. */
+const DOUBT_MS = 4_000
 
 const topicList = longList(Metadata.response, 'topics', metadataTopic)
 const partitionList = longList(Metadata.response, 'topics.partitions', metadataPartition)
@@ -149,7 +151,8 @@ const viewForLeaving = (caller: Caller, host: BrokerHost): ClusterView & TopicsO
   brokers: new Map(host.image().brokers()),
   throttleTimeMs: host.cutOff.throttleMs(caller),
   likelyLeader: host.cutOff.likelyLeader,
-  showsDoubt: caller.clientSoftwareName === FRANZ_GO,
+  showsDoubt:
+    caller.clientSoftwareName === FRANZ_GO && host.cutOff.rejectedForMs(caller) < DOUBT_MS,
   get: () => undefined,
   begin: () => () => {},
 })

@@ -114,6 +114,8 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
     /** Whether this client, which asks for leaders or coordinators, must be told the likely ones. */
     redirects: (client: Client): boolean =>
       isActive() && rejected.has(keyOf(client)) && !hasFoundNobody(client.connectionId),
+    /** The time since the first rejection of this client. */
+    rejectedForMs: (client: Client): number => rejected.sinceFirstMs(keyOf(client)),
     /**
      * Java's client asks for metadata over an idle connection, so it would never learn the new leader epoch from
      * another broker. It avoids a broker that throttles it, so each search begins with a throttle. Once this

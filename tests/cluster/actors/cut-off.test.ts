@@ -198,6 +198,12 @@ test('only franz-go gets a retriable error with a leader that is a guess', async
   assert.is(await errors('kgo', 'shared'), 'REPLICA_NOT_AVAILABLE')
   assert.is(await errors('kgo', 'single'), '')
   assert.is(await errors('platformatic-kafka', 'shared'), '')
+  const ofProducer = () => errors('kgo', 'shared')
+  await eventually(
+    'a producer, which asks late, gets the guess',
+    ofProducer,
+    (found) => found === '',
+  )
 })
 
 test('a share fetch without an ACL is denied as always', async () => {
