@@ -51,7 +51,8 @@ async function createMachine(
       logFile,
       onStart: disk.admit,
       onFailure(how): void {
-        const why = logLines().at(-1) ?? ''
+        // While a node ends, it may still note a connection that it closes.
+        const why = logLines().findLast((line) => !line.startsWith('{"level":30,')) ?? ''
         if (!machine.mayEnd || !why.includes('ENOSPC')) report(`node ${id} ${how}: ${why}`)
       },
     }),
