@@ -175,31 +175,34 @@ export async function* readBatches(
     }
     const fetched = await Promise.race(fetching.values())
     fetching.delete(fetched.node)
-    const { chunks, hasMoved, failure } = taken(fetched, reading)
+    const { chunks, hasMoved, failure, outOfRange } = taken(fetched, reading)
     yield* chunks
     // A reader that waits for new records has no timeout.
     const isWaiting = reading.ends === undefined && failure === undefined
     if (hasMoved || isWaiting) progressAt = clock.monotonic()
     const isLate = clock.monotonic() - progressAt > apiTimeoutMs
     if (isLate) throw failure ?? nothingArrived(reading)
-    if (failure?.code === 'OFFSET_OUT_OF_RANGE') await returnIntoRange(client, reading)
-    else if (failure !== undefined) {
-      if (!isRetriable(failure.code)) throw failure
-      await sleep(clock, RETRY_MS)
-      leaders = await leadersOf(client, reading.topic)
-    }
+    if (failure === undefined) continue
+    if (failure.code !== 'OFFSET_OUT_OF_RANGE' && !isRetriable(failure.code)) throw failure
+    await sleep(clock, RETRY_MS)
+    leaders = await leadersOf(client, reading.topic)
+    // A broker that has been replaced may only lack the newest records.
+    const lost = outOfRange.filter((partition) => leaders.get(partition) === fetched.node)
+    if (lost.length > 0) await restartAtLogStart(client, reading, lost)
   }
 }
 
-/** If the position is out of range, as after retention, continue at the log start offset. */
-async function returnIntoRange(client: Client, { topic, positions }: Reading): Promise<void> {
-  const partitions = [...positions.keys()]
+/**
+ * Retention has deleted the records at the position, or the topic was created again. A new log may have grown past the
+ * position by now, so a second look at its range would skip records.
+ */
+async function restartAtLogStart(
+  client: Client,
+  { topic, positions }: Reading,
+  partitions: number[],
+) {
   const first = await offsetsOf(client, topic, { at: 'earliest', partitions })
-  const end = await offsetsOf(client, topic, { at: 'latest', partitions })
-  for (const [partition, offset] of positions) {
-    const from = first.get(partition) ?? 0
-    if (offset < from || offset > (end.get(partition) ?? 0)) positions.set(partition, from)
-  }
+  for (const partition of partitions) positions.set(partition, first.get(partition) ?? 0)
 }
 
 const nothingArrived = ({ topic }: Reading) =>
@@ -209,6 +212,7 @@ const nothingArrived = ({ topic }: Reading) =>
 function taken({ asked, responses, why }: Fetched, reading: Reading) {
   const { topic, positions, ends } = reading
   const chunks: BatchChunk[] = []
+  const outOfRange: number[] = []
   let failure = why
   const byPartition = new Map(responses.map((response) => [response.partitionIndex, response]))
   for (const { partition, offset } of asked) {
@@ -217,6 +221,7 @@ function taken({ asked, responses, why }: Fetched, reading: Reading) {
     if (response === undefined || positions.get(partition) !== offset) continue
     if (response.errorCode !== 0) {
       failure = kafkaErrorOf(response.errorCode, `${topic}-${partition} at offset ${offset}`)
+      if (failure.code === 'OFFSET_OUT_OF_RANGE') outOfRange.push(partition)
       continue
     }
     const chunk = chunkOf(response, offset, reading)
@@ -226,7 +231,7 @@ function taken({ asked, responses, why }: Fetched, reading: Reading) {
     chunks.push(chunk)
     positions.set(partition, chunk.next)
   }
-  return { chunks, hasMoved: chunks.length > 0, failure }
+  return { chunks, hasMoved: chunks.length > 0, failure, outOfRange }
 }
 
 function chunkOf(response: FetchResponse, from: number, reading: Reading): BatchChunk {

@@ -108,6 +108,29 @@ test('a topic that was deleted and created again takes records from its beginnin
   })
 })
 
+test('a reader gets all records of a new topic that has grown past its old position', async () => {
+  await withClient(
+    { brokers: 1, topics: { orders: { partitions: 1 } } },
+    async (client, cluster) => {
+      const write = (values: string) =>
+        cluster.produce(
+          'orders',
+          Array.from(values, (value) => ({ value })),
+        )
+      const positions = new Map([[0, 0]])
+      const chunks = readChunks(client, { topic: 'orders', positions, isolation: 'read_committed' })
+      const next = async () =>
+        (await chunks.next()).value!.entries.map(({ value }) => value).join('')
+      await write('ab')
+      assert.is(await next(), 'ab')
+      await cluster.reset()
+      await write('xyz')
+      assert.is(await next(), 'xyz')
+      await chunks.return()
+    },
+  )
+})
+
 test('writing waits for the only broker to come back', async () => {
   await withClient({ brokers: 1 }, async (client, cluster) => {
     await produce(client, 'waiting', [{ value: 'a' }])
