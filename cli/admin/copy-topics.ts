@@ -211,7 +211,7 @@ export async function checkInto(client: Client, { into, new: isNew }: CopyOption
   if (!into.includes(':') && (await client.metadata([into])).topics[0]?.errorCode === 0) return
   if (into.includes(':') || profileNames().includes(into)) {
     throw new UserError(
-      `--into names a topic, but ${into} is a cluster; write ${into.includes(':') ? '-b' : '--profile'} ${into}`,
+      `--into names a topic, but ${into} is a cluster; write ${into.includes(':') ? '-b' : '--profile'} ${into} for the target, and name the source with --source`,
     )
   }
   const advice = isOtherFile(into) ? ONLY_JSONL : isDirectory(into) && asDirectory(into)

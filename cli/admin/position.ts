@@ -28,8 +28,12 @@ export function fromOf(text: string, now: number): From {
   if (/^-?\d+$/.test(text)) return Number(text)
   const ago = parseDuration(text)
   const time = ago === undefined ? timeOf(text) : now - ago
-  if (time === undefined)
-    throw new UserError(`${text} is not a place in a topic; write ${POSITIONS}`)
+  if (time === undefined) {
+    const advice = /:\d{4,5}$/.test(text)
+      ? 'name a cluster with -b, and the source of samsa copy with --source'
+      : `write ${POSITIONS}`
+    throw new UserError(`${text} is not a place in a topic; ${advice}`)
+  }
   // Negative times have other meanings in ListOffsets.
   return time < 0 ? 'earliest' : new Date(Math.floor(time))
 }

@@ -8,7 +8,7 @@ import { orInvalid, type Parse, parsedOrWhyNot } from './parser.ts'
 
 const MESSAGES_MAX = 100
 const AS_CONFLUENT_7 =
-  ' To accept it as Confluent 7 does, give Samsa the configuration schema.registry.validate.new.schemas=false, or PUT {"validateNewSchemas": false} to /config.'
+  '. To accept it as Confluent 7 does, start Samsa with --config schema.registry.validate.new.schemas=false, or with that setting in its file. A running registry takes PUT {"validateNewSchemas": false} at /config.'
 
 /** A new schema must meet rules that stored ones need not, such as defaults of the right type. */
 export function checkNewSchema(

@@ -1,10 +1,12 @@
 /** Copies a topic to a file of JSON lines, or topics with their schemas and groups to a directory with a setup file. */
+
 import { existsSync } from 'node:fs'
 import { mkdir, open, readdir, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { stringify } from 'yaml'
 import { BATCH_HEADER_BYTES } from '../../../transport/records/batch.ts'
 import { UserError } from '../../../util/user-error.ts'
+import { InvalidSchema, type ParsedSchema } from '../../schema-formats/model/schema.ts'
 import type { Client } from '../client.ts'
 import { committedOffsets } from '../committed.ts'
 import { unlessCode } from '../failures.ts'
@@ -85,6 +87,17 @@ function fileNamer(): (name: string) => string {
 
 type Version = Omit<SchemaText, 'schema'> & { file: string; formerId: number; deleted: true }
 
+/** Confluent 7 accepts names and defaults that Samsa rejects by default. */
+function isValidAsNew(schema: ParsedSchema): boolean {
+  try {
+    schema.checkAsNew?.()
+    return true
+  } catch (why) {
+    if (why instanceof InvalidSchema) return false
+    throw why
+  }
+}
+
 /** The section `schemas` of the setup file, with its files. */
 function schemaFiles(
   to: Copying,
@@ -93,16 +106,18 @@ function schemaFiles(
 ) {
   const subjects = new Map<string, { compatibility?: string; versions: Partial<Version>[] }>()
   const texts = new Map<number, string>()
+  let hasOlderAvro = false
   const nameOf = fileNamer()
   const target: SchemaTarget = {
     find: async () => undefined,
-    async add(subject, schema, { id, isDeleted }) {
+    async add(subject, schema, { id, isDeleted, parse }) {
       if ((texts.get(id) ?? schema.schema) !== schema.schema) {
         throw new UserError(
           `${subject} has the id ${id}, as a schema of another context has; copy each context to its own directory`,
         )
       }
       texts.set(id, schema.schema)
+      hasOlderAvro ||= schema.schemaType === 'AVRO' && !isValidAsNew(await parse())
       const entry = subjects.get(subject) ?? { versions: [] }
       subjects.set(subject, entry)
       const { schemaType, references } = schema
@@ -140,7 +155,7 @@ function schemaFiles(
       if (latest !== undefined) await bring(subject, latest)
     }
   }
-  return { subjects, beforeWrite, addLatest }
+  return { subjects, beforeWrite, addLatest, hasOlderAvro: () => hasOlderAvro }
 }
 
 /** By topic and group: the committed offset of each partition. */
@@ -206,7 +221,9 @@ export async function copyToDirectory(
     if (isStopped()) return
     await schemas?.addLatest(topic)
     // The records are loaded without compression, and perhaps long after they have expired.
-    const { 'retention.bytes': _, ...config } = (await configToCopy(to.client, topic))?.config ?? {}
+    const { config: copied = {}, leftOut = [] } = (await configToCopy(to.client, topic)) ?? {}
+    if (leftOut.length > 0) report.notes.push(`the setup file leaves out ${leftOut.join(', ')}`)
+    const { 'retention.bytes': _, ...config } = copied
     config['retention.ms'] = '-1'
     if (largest > Number(config['max.message.bytes'] ?? BATCH_BYTES_USUAL))
       config['max.message.bytes'] = String(largest)
@@ -220,5 +237,8 @@ export async function copyToDirectory(
     to.report.groups = [...new Set([...to.report.groups, ...(ofTopic?.keys() ?? [])])]
   }
   const ofSchemas = schemas?.subjects.size ? stringify({ schemas: schemas.subjects }) : ''
-  await write(SETUP_FILE, withoutVariables(stringify({ topics })) + ofSchemas)
+  const config = schemas?.hasOlderAvro()
+    ? { 'schema.registry.validate.new.schemas': false }
+    : undefined
+  await write(SETUP_FILE, withoutVariables(stringify({ config, topics })) + ofSchemas)
 }

@@ -52,11 +52,12 @@ export function registryTarget(
       }
       const isNew = (await unlessMissing(registry.versions(subject))) === undefined
       if (isDryRun) {
-        const verdict =
-          isNew || lacksReferences(schema) ? undefined : await registry.check(subject, schema)
+        const verdict = lacksReferences(schema)
+          ? undefined
+          : await unlessMissing(registry.check(subject, schema))
         if (verdict?.isCompatible === false) {
           throw new UserError(
-            `subject ${subject} of the target: the schema is incompatible: ${verdict.messages.join('; ')}`,
+            `subject ${subject} of the target: the schema is ${isNew ? 'invalid' : 'incompatible'}: ${verdict.messages.join('; ')}`,
           )
         }
         onAdded({ subject, version, id: null })

@@ -21,7 +21,10 @@ import {
 export type Placed = { id: number; version: number; guid?: unknown }
 
 /** Records may use a soft-deleted version. It must stay deleted, or producers could take it as the latest one. */
-type Original = Pick<SubjectVersion, 'id' | 'version'> & { isDeleted: boolean }
+type Original = Pick<SubjectVersion, 'id' | 'version'> & {
+  isDeleted: boolean
+  parse(): Promise<ParsedSchema>
+}
 
 /** The place to which schemas are brought. */
 export type SchemaTarget = {
@@ -54,7 +57,8 @@ function createBringer(source: RegistryClient, target: SchemaTarget) {
     if (placed === undefined) {
       const earlier = live.findLast((each) => each < version)
       if (earlier !== undefined) await bring(subject, earlier, as)
-      placed = await target.add(name, schema, { id: original.id, version, isDeleted })
+      const parse = () => parsed(source, original, subject)
+      placed = await target.add(name, schema, { id: original.id, version, isDeleted, parse })
     }
     brought.set(key, placed)
     return placed

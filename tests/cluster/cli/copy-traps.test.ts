@@ -309,6 +309,20 @@ test('a directory starts with a record that fits its topic only when compressed'
   assert.equal(await textsIn(laptop, 'large'), ['x'.repeat(50_000)])
 })
 
+test('a schema that only Confluent 7 takes fails a dry run, and starts from a directory', async () => {
+  await using staging = await start({
+    config: { 'schema.registry.validate.new.schemas': false },
+    schemas: { 'orders-value': { ...order, namespace: 'my-db' } },
+    topics: { orders: { subject: 'orders-value', records: [{ value: short }] } },
+  })
+  await using strict = await withRefunds()
+  assert.match(await failureOf(strict, `copy orders --dry-run ${from(staging)}`), 'no valid name')
+  const dir = temporaryFolder()
+  await samsa(staging, `copy orders --into ${dir}`)
+  await using laptop = await start(await readSetup(join(dir, 'setup.yaml')))
+  assert.equal(await jsonIn(laptop, 'orders'), [short])
+})
+
 test('files are checked before their topic is created, and may share it', async () => {
   await using cluster = await start()
   const tomorrow = saved([
@@ -362,6 +376,7 @@ test('internal topics, misspelt targets and incompatible schemas are rejected', 
     ['orders --into paymenst', 'did you mean payments'],
     ['orders --into orders.json', 'must end in .jsonl'],
     ['orders --into localhost:9092', 'write -b localhost:9092'],
+    ['orders --from localhost:9092', 'with --source'],
     ['orders --into numbers --dry-run', 'incompatible'],
   ] as const) {
     assert.match(await failureOf(laptop, `copy ${words} ${from(staging)}`), message)
