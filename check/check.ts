@@ -66,6 +66,7 @@ const settingsOf = (given: CheckOptions): CheckSettings => ({
   expect: given.expect ?? 'at-least-once',
   identity: listOf(given.identity),
   ignore: listOf(given.ignore),
+  ignoredAddresses: listOf(given.ignoreAddress),
   timeMs: given.time === undefined ? undefined : Math.min(millisecondsOf(given.time), INT32_MAX),
   startMs: millisecondsOf(given.startTime ?? DEFAULT_START_TIME),
   quietMs: millisecondsOf(given.quiet ?? 0),

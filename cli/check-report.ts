@@ -47,7 +47,7 @@ export function summaryText(result: CheckResult, expect: string): string {
   const allowed = expect === 'at-least-once' ? ', which fail only with --expect exactly-once' : ''
   const lines = [
     tried.length > 0 &&
-      `tried ${tried.length} of ${plainCounted(tried.length + notTried.length, 'fault')} in ${Math.round(seconds)} s`,
+      `tried ${tried.length} of ${plainCounted(tried.length + notTried.length, 'possible fault')} in ${Math.round(seconds)} s`,
     duplicating.length > 0 && `${duplicating.length} of them caused duplicates${allowed}`,
     ...skipped,
     ...notes.map((note) => `note: ${note}`),

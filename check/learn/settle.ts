@@ -29,6 +29,10 @@ const FOR_ERRORS =
 const FIND_BROKERS =
   'No request has reached the brokers, which are in KAFKA_BROKERS, KAFKA_BOOTSTRAP_SERVERS, SPRING_KAFKA_BOOTSTRAP_SERVERS and others. Name its own variable with --brokers-env, or give --port 9092 if it connects to localhost:9092'
 
+/** These errors quote the name of a Kafka library. */
+const CANNOT_LOAD =
+  /SyntaxError|Cannot find (module|package)|ModuleNotFoundError|NoClassDefFoundError/
+
 type Seen = { output: RunOutput; progress: Map<string, GroupPosition> }
 type First = Seen & { silenceMs: number; durationMs: number }
 
@@ -42,7 +46,9 @@ export function cannotCheck(
   const printed = app.lastOutput()
   const failures = programs.proxies.flatMap((proxy) => proxy.failure() ?? [])
   // An application that has crashed for another reason needs no advice about brokers.
-  const mayMissBrokers = app.failure() === undefined || /kafka|broker|bootstrap|9092/i.test(printed)
+  const mayMissBrokers =
+    app.failure() === undefined ||
+    (/kafka|broker|bootstrap|9092/i.test(printed) && !CANNOT_LOAD.test(printed))
   const missesBrokers = mayMissBrokers && failures.length === 0 && kit.requests.find().length === 0
   const sentences = [`without faults, ${text}`, ...failures, printed && `It printed:\n${printed}`]
   const lines = [sentences.filter(Boolean).join('. '), ending, missesBrokers && FIND_BROKERS]

@@ -60,6 +60,7 @@ export type CheckSettings = {
   expect: Expectation
   identity: readonly string[]
   ignore: readonly string[]
+  ignoredAddresses: readonly string[]
   timeMs: number | undefined
   startMs: number
   quietMs: number

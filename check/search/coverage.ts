@@ -94,6 +94,7 @@ export function coverageOf(
     withoutErrors.length > 0 &&
       settings.replay === undefined &&
       `error responses of ${listed(withoutErrors)} (tried only for ${REJECTABLE})`,
+    ...settings.ignoredAddresses.map((address) => `${address} (--ignore-address)`),
     programs.proxies.length === 0 && 'requests to databases and services (--proxy)',
     programs.proxies.length > 0 &&
       programs.result === undefined &&

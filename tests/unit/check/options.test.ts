@@ -139,7 +139,10 @@ test('a pass needs an error response only where the proxy can give one, and name
     progress: new Map(),
     producers: new Map(),
   }
-  const check = { settings: {}, programs: { proxies: [{ name: 'DB' }, { name: 'REDIS' }] } }
+  const check = {
+    settings: { ignoredAddresses: ['4318'] },
+    programs: { proxies: [{ name: 'DB' }, { name: 'REDIS' }] },
+  }
   const faults = planFaults(check as never, baseline as never).filter((each) => each.isRequired)
   assert.equal(
     faults.flatMap(({ name, id }) => (name === 'error-response' ? id : [])),
@@ -156,6 +159,7 @@ test('a pass needs an error response only where the proxy can give one, and name
     new Map(faults.map((each) => [each, right])),
   )
   assert.match(coverage, /Not covered:.* error responses of REDIS \(/)
+  assert.match(coverage, '4318 (--ignore-address)')
   assert.throws(() => parseFault('error-response:Produce:1', []), /only to requests through/)
 })
 
