@@ -60,6 +60,12 @@ export function aclsOf(rules: readonly AclRule[]): Acl[] {
     const acls = patternsOf(rule).flatMap((pattern) =>
       permissionsOf(rule).map((permission) => ({ ...pattern, principal, host, ...permission })),
     )
+    const [, meant] = /^(?:users?|groups?)\s*:\s*(.*)/i.exec(user) ?? []
+    // Such a rule would match nobody, so a denial would deny nothing.
+    if (meant !== undefined && !user.startsWith('User:'))
+      throw new UserError(
+        `${user}: a rule names one user; write ${meant}, or User:${user} if that is the name`,
+      )
     const fault =
       acls.length === 0
         ? `name an operation and a resource, as in ${EXAMPLE}`

@@ -139,6 +139,7 @@ test('a mistake in a rule is explained', async () => {
     [{ allow: 'read', topic: 'a' }, /did you mean Read/],
     [{ allow: 'Read', topics: 'a' }, /did you mean topic/],
     [{ allow: 'Read' }, /name an operation and a resource/],
+    [{ user: 'Users:alice', deny: 'Read', topic: 'orders' }, /write alice/],
     [{ deny: 'Read', topic: 'a', host: '10.0.0.0/33' }, /Invalid CIDR notation/],
   ]
   for (const [rule, why] of mistakes) await rejects(startCluster({ acls: [rule as AclRule] }), why)
