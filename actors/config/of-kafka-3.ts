@@ -2,11 +2,13 @@
  * What Kafka 3.9 accepts and Kafka 4 does not: three topic configurations, and small segments. A cluster takes all of it
  * if it stands in for such a release. During a migration it takes the three names, which brokers in ZooKeeper mode obey.
  */
-import { reject } from '../../transport/protocol/errors.ts'
+import { KafkaError, reject } from '../../transport/protocol/errors.ts'
 import type { ConfigDefinition, ConfigType } from './types.ts'
 import { parseBound } from './validation.ts'
 
 export const AS_KAFKA_3 = 'internal.kafka3.configs.enable'
+
+const SEGMENT_BYTES_MIN = 14
 
 const RELEASES = String.raw`0\.(8\.[0-2]|9\.0|10\.[0-2]|11\.0)|1\.[01]|2\.[0-8]|3\.\d`
 /** The `-IV` versions that Kafka 3.9 accepts. */
@@ -48,5 +50,20 @@ export const withOlderBound = (
   isKafka3: boolean,
 ): ConfigDefinition =>
   isKafka3 && /^(log\.)?segment\.bytes$/.test(definition.name)
-    ? { ...definition, bound: parseBound('[14,...]') }
+    ? { ...definition, bound: parseBound(`[${SEGMENT_BYTES_MIN},...]`) }
     : definition
+
+/** Adds the way out to the error for a topic configuration that only Kafka 4 rejects. */
+export function namingKafka3<T>(name: string, text: string, check: () => T): T {
+  try {
+    return check()
+  } catch (why) {
+    const isSmall =
+      name === 'segment.bytes' && Number(text) >= SEGMENT_BYTES_MIN && Number(text) < 2 ** 20
+    if (!(why instanceof KafkaError) || !(isSmall || removedTopicConfigs.has(name))) throw why
+    return reject(
+      why.code,
+      `${why.message}. Only Kafka 3 accepts this; for tests, start Samsa with --kafka-version 3.9`,
+    )
+  }
+}

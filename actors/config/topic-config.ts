@@ -11,7 +11,7 @@ import type { LogConfig } from '../ports/partition-log.ts'
 import type { Config } from './config.ts'
 import { topicConfigDefinition } from './definitions.ts'
 import type { NodeConfigName, TopicConfigName } from './names.ts'
-import { AS_KAFKA_3, withOlderBound, withoutRemoved } from './of-kafka-3.ts'
+import { AS_KAFKA_3, namingKafka3, withOlderBound, withoutRemoved } from './of-kafka-3.ts'
 import type { ConfigDefinition } from './types.ts'
 import { checkedValue, type ParsedValue, parseValue } from './validation.ts'
 
@@ -78,8 +78,10 @@ export function validateTopicConfigs(
 ): void {
   const isKafka3 = config.bool(AS_KAFKA_3)
   const values = new Map<string, ParsedValue>()
-  for (const [name, text] of isKafka3 || isMigrating ? withoutRemoved(overrides) : overrides)
-    values.set(name, checkedValue(withOlderBound(definitionOf(name), isKafka3), text))
+  for (const [name, text] of isKafka3 || isMigrating ? withoutRemoved(overrides) : overrides) {
+    const check = () => checkedValue(withOlderBound(definitionOf(name), isKafka3), text)
+    values.set(name, namingKafka3(name, text, check))
+  }
   if (values.get('remote.storage.enable') === true) {
     reject('INVALID_CONFIG', 'remote.storage.enable: tiered storage is not offered')
   }

@@ -46,7 +46,7 @@ function unknownNames(properties: Properties): string[] {
   return [...properties.keys()]
     .filter((name) => !isKnownConfig(name) && !isCompanion(name, properties))
     .map((name) => {
-      if (isRemoved(name)) return `${name}: Kafka 4 has removed it; remove this line`
+      if (isRemoved(name)) return `${name}: Kafka 4 has removed it, and it has no effect; remove it`
       const close = closestName(name)
       return `${name}: unknown configuration${close === undefined ? '' : `; did you mean ${close}?`}`
     })

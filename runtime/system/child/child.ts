@@ -1,5 +1,6 @@
 /** Starts the command of `samsa run`, passes signals to it, and reports how it exited. */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
 
 export type Ended = { code: number; signal: NodeJS.Signals | null }
 
@@ -9,10 +10,19 @@ export type Child = {
   pass(signal: NodeJS.Signals): void
 }
 
+function whatIsMissing(name: string): string {
+  if (name.includes('/') && existsSync(name))
+    return 'the program in its first line (#!) was not found; if the file was saved on Windows, change its line ends to LF'
+  const isForShell = /\s|=/.test(name)
+  return `command not found${isForShell ? "; there is no shell, so write sh -c '...'" : ''}`
+}
+
 /** Prints why the command did not start. The exit codes are those of a shell. */
 export function notStarted(name: string, why: { code?: string | undefined; message?: string }) {
   const isMissing = why.code === 'ENOENT'
-  console.error(`samsa: ${name}: ${isMissing ? 'command not found' : why.message}`)
+  const other =
+    why.code === 'EACCES' ? 'it is no program that you may run; try chmod +x' : why.message
+  console.error(`samsa: ${name}: ${isMissing ? whatIsMissing(name) : other}`)
   return { code: isMissing ? 127 : 126, signal: null } satisfies Ended
 }
 

@@ -1,11 +1,12 @@
 /** `samsa run -- COMMAND`: the command gets a cluster, and its exit code is that of `samsa run`. */
 
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../../support/folders.ts'
 import { HANG_MS } from '../../support/hang.ts'
 import { startSamsa } from '../../support/launch/samsa.ts'
+import { unlessWindows } from '../../support/platform.ts'
 import { freePorts } from '../../support/ports.ts'
 import { realSuite } from '../../support/real-suite.ts'
 
@@ -165,6 +166,22 @@ test('--data keeps the cluster, and an unknown command ends with 127', async () 
   assert.is(await program.exited, 127)
   assert.equal(program.errors, ['samsa: no-such-command: command not found'])
   assert.ok(existsSync(join(data, 'node-1', '.kafka_cleanshutdown')))
+})
+
+test('a script from Windows, a line for the shell and a plain file get their remedies', async () => {
+  if (!unlessWindows('#! lines')) return
+  const [script, plain] = [join(dir, 'windows.sh'), join(dir, 'plain.sh')]
+  writeFileSync(script, '#!/bin/sh\r\necho\r\n', { mode: 0o755 })
+  writeFileSync(plain, '')
+  for (const [command, remedy] of [
+    [script, 'line ends to LF'],
+    ['node --version', 'sh -c'],
+    [plain, 'chmod +x'],
+  ] as const) {
+    const program = samsa('--brokers', '1', '--', command)
+    await program.exited
+    assert.match(program.errors.join(), remedy)
+  }
 })
 
 test('a command that the system rejects at once is named, and the cluster stops cleanly', async () => {

@@ -256,7 +256,10 @@ test('Kafka 3.9 takes the topic configurations that Kafka 4 has removed or narro
 
   await using newest = await startCluster({ brokers: 1 })
   for (const [name, value] of Object.entries(config))
-    await rejects(newest.createTopic('orders', { config: { [name]: value } }), RegExp(name))
+    await rejects(
+      newest.createTopic('orders', { config: { [name]: value } }),
+      RegExp(`${name}.*--kafka-version 3.9`),
+    )
 })
 
 test.run()

@@ -109,7 +109,7 @@ test('the right name is found for typing errors and for other notations', () => 
 test('a configuration that Kafka 4 has removed does not count as misspelt', () => {
   const { warnings } = read(`${combined}zookeeper.connect=a:2181\nlog.message.format.version=3.0\n`)
   assert.equal(warnings, [
-    'log.message.format.version: Kafka 4 has removed it; remove this line',
+    'log.message.format.version: Kafka 4 has removed it, and it has no effect; remove it',
     'zookeeper.connect: no effect, except on a controller with zookeeper.metadata.migration.enable=true; remove this line',
   ])
 })
