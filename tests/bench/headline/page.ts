@@ -192,7 +192,7 @@ So a [fault](../guide/faults.md) causes the elections, shrinking ISRs and trunca
 
 ${startTable(results)}
 
-All runs but the first start have the [code cache](../reference/start-time.md#the-code-cache). The starts in these two tables use the cache of a first start, and the other runs beside the mocks use that of the KafkaJS tests.
+All runs but the first start have the [code cache](../reference/start-time.md#the-code-cache). The starts in these two tables use the cache that a first start has left. The other comparisons with the mocks use the cache that the KafkaJS tests have left.
 \`startCluster()\` includes the start of Node and the import, and has no console.`
 
 /** The methods of the trials that older results lack. */
@@ -200,10 +200,10 @@ const NOTES = {
   busy: `In the trial \`busy\`, ten producers write keyed records of 300 B at full speed, so their batches are tiny, and three groups read them.
   A delay counts from the producer's call, so it includes the wait among that producer's 2,000 open writes.`,
   'lz4-writes': `With lz4, franz-go writes 250,000 varied JSON records of 1 KiB to the warm clusters.`,
-  'tls-writes': `Over TLS, it writes 250,000 such records uncompressed, to clusters that this load has warmed. All use AES-128-GCM, and only for clients.`,
+  'tls-writes': `Over TLS, it writes 250,000 such records uncompressed, to clusters that this load has warmed. All systems use AES-128-GCM, and encrypt only the connections of clients.`,
   compaction: `The compacted partition has one replica, segments of 20 MB, and nine records for each of 100,000 keys. Only its broker's CPU time counts, and each cluster has compacted twice before.`,
   'thin-link': `For the catch-up, proxies limit what each node receives from the others, with a round trip of ${ROUND_TRIP_MS} ms. Over NATS, each node has its own server.
-  A broker of a new cluster returns to 600 idle partitions and a backlog for which the link needs ${BACKLOG_SECONDS} s. The time counts once 1 % of that has crossed the link.
+  A broker of a new cluster returns to 600 idle partitions and a backlog for which the link needs ${BACKLOG_SECONDS} s. The measurement begins when 1 % of the backlog has crossed the link.
   Ten writes a second to the other brokers must succeed meanwhile.`,
 }
 
@@ -239,7 +239,7 @@ ${kafkaTable(results)}${footnoteOf(results, kafkaRows(results.sizes))}
 - Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
   In one process, the [control port](../reference/control-api.md) kills the node.
 - The 40 clients are 20 producers with 4,000 records a second together, and 20 consumers in four groups. Each run has a new cluster, and the figure is the mean of the last third of the load.
-- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.${notesOf(results)}${warmUpOf(results)}${costOfSyncs(results)}
+- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. The creation counts as complete when the nodes use less than half a core.${notesOf(results)}${warmUpOf(results)}${costOfSyncs(results)}
 
 ### Where Kafka is ahead
 
