@@ -117,7 +117,7 @@ function schemaFiles(
         )
       }
       texts.set(id, schema.schema)
-      hasOlderAvro ||= schema.schemaType === 'AVRO' && !isValidAsNew(await parse())
+      if (schema.schemaType === 'AVRO' && parse) hasOlderAvro ||= !isValidAsNew(await parse())
       const entry = subjects.get(subject) ?? { versions: [] }
       subjects.set(subject, entry)
       const { schemaType, references } = schema

@@ -23,7 +23,8 @@ export type Placed = { id: number; version: number; guid?: unknown }
 /** Records may use a soft-deleted version. It must stay deleted, or producers could take it as the latest one. */
 type Original = Pick<SubjectVersion, 'id' | 'version'> & {
   isDeleted: boolean
-  parse(): Promise<ParsedSchema>
+  /** Absent if the source is no registry. */
+  parse?(): Promise<ParsedSchema>
 }
 
 /** The place to which schemas are brought. */

@@ -173,7 +173,7 @@ run as programs of their own. All have three brokers. Each run gets a new proces
 ${mockTable(results)}
 
 - A start lasts from the creation of the process until it prints its addresses.
-- A KafkaJS test creates a topic, writes ten records, and reads them in a new group. Five later tests follow the first one.
+- A KafkaJS test creates a topic, writes ten records, and reads them in a new group. It runs six times on one cluster, and the first run is shown apart from the other five.
   KafkaJS itself is warm, but it sleeps for 100 ms whenever it has created a topic.
 - franz-go writes records of 100 B to six partitions, in batches of 64 KiB and with \`acks=all\`, and then reads them. It sends single records at 2,000 a second, without linger.
 - Samsa's topics have three replicas, unless a row says one.
@@ -192,7 +192,7 @@ So a [fault](../guide/faults.md) causes the elections, shrinking ISRs and trunca
 
 ${startTable(results)}
 
-All runs but the first start have the [code cache](../reference/start-time.md#the-code-cache). The starts in these two tables use the cache that a first start has left. The other comparisons with the mocks use the cache that the KafkaJS tests have left.
+All runs but the first start have the [code cache](../reference/start-time.md#the-code-cache). The starts in these two tables use the cache that a first start has left. In the other comparisons with the mocks, the KafkaJS tests have run before, so the cache also has the code that handles requests.
 \`startCluster()\` includes the start of Node and the import, and has no console.`
 
 /** The methods of the trials that older results lack. */
