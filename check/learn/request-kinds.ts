@@ -93,17 +93,21 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
   const routine = new Set(
     withoutWork.filter(({ request }) => request.length < BYTES_KEPT).map(bytesOf),
   )
-  const sortOf = (exchange: ProxyExchange) =>
+  const ownSortOf = (exchange: ProxyExchange) =>
     isBeforeWork(exchange) || routine.has(bytesOf(exchange))
       ? undefined
       : `${exchange.proxy} ${shapeOf(exchange.request)}`
-  const workIn = (run: ObservedRun) =>
-    Map.groupBy(
-      run.exchanges.filter((each) => !isAfterWork(run, each)),
-      sortOf,
-    )
-  const inFirst = workIn(first)
-  const inSecond = workIn(second)
+  const workIn = (run: ObservedRun) => run.exchanges.filter((each) => !isAfterWork(run, each))
+  const ownSortsIn = (run: ObservedRun) => new Set(workIn(run).map(ownSortOf))
+  const inBoth = ownSortsIn(first).intersection(ownSortsIn(second))
+  /** The words of a batch depend on the records that it happens to get. So all other shapes count as one sort. */
+  function sortOf(exchange: ProxyExchange): string | undefined {
+    const own = ownSortOf(exchange)
+    if (own === undefined || inBoth.has(own)) return own
+    return `${exchange.proxy} ${hasInput(exchange.request)} (any other)`
+  }
+  const inFirst = Map.groupBy(workIn(first), sortOf)
+  const inSecond = Map.groupBy(workIn(second), sortOf)
   const sorts = [...inSecond].flatMap(([sort, all]) => {
     const [one] = all
     // A request that one run did not need, such as the login of a further connection, may not come again.
