@@ -7,6 +7,7 @@ import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.
 import { listGroups } from '../../runtime/client/groups.ts'
 import { offsetsOf } from '../../runtime/client/offsets.ts'
 import type { NodeDirs } from '../data-directory/node-directories.ts'
+import { waitForFollowers } from '../data-directory/rejoin.ts'
 import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../registry/seeds.ts'
 import { type Encoding, withEncodedRecords } from '../registry/serializers.ts'
@@ -120,6 +121,7 @@ async function removeNewRecords(kit: Kit, members: readonly EmbeddedNode[], earl
   await Promise.all(members.map(({ node }) => node.start()))
   await kit.until.ready()
   earlier.forgetProducers()
+  await waitForFollowers(kit)
 }
 
 async function renew(

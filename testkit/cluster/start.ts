@@ -39,6 +39,7 @@ import {
   securityOfClients,
   type Traces,
 } from '../data-directory/protection.ts'
+import { waitForFollowers } from '../data-directory/rejoin.ts'
 import { createKit, type Kit } from '../kit.ts'
 import { chanceOf, withSeededPlacement } from '../ports/seeded-random.ts'
 import type { Encoding } from '../registry/serializers.ts'
@@ -390,6 +391,7 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
     { formerIds, cache: encodedRecords },
   )
   resume?.()
+  await waitForFollowers(kit)
   return { earlier, topics, encodedRecords }
 }
 

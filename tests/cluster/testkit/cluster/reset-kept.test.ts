@@ -89,6 +89,19 @@ for (const layout of [{ brokers: 1 }, { brokers: 3 }, { brokers: 2, controllers:
   })
 }
 
+test('the replicas of earlier topics are in sync after a start and after a reset', async () => {
+  const options = await after({}, withSample)
+  const isr = (cluster: Cluster) =>
+    kitOfCluster(cluster).image()!.topicByName('samples')!.partition(0)!.isr.toSorted()
+  for (let start = 0; start < 3; start++) {
+    await using cluster = await startCluster(options)
+    assert.equal(isr(cluster), [1, 2, 3])
+    await withSample(cluster)
+    await cluster.reset()
+    assert.equal(isr(cluster), [1, 2, 3])
+  }
+})
+
 test('new records go although their leader was killed or cut off', async () => {
   await using cluster = await startCluster(await after({}, withSample))
   const breakages = [
