@@ -19,7 +19,7 @@ async function check(file: string, env: NodeJS.ProcessEnv = {}, edit?: string): 
   const command = guide.match(/(?<=^\$ npx )samsa check .*/gm)?.find((each) => each.endsWith(file))
   assert.ok(command, `the guide has no command for ${file}`)
   const run = exampleIn('check', { ...env, REPOSITORY: root })
-  await run('ln -s "$REPOSITORY/node_modules" "$REPOSITORY/package.json" .')
+  await run('ln -s "$REPOSITORY/node_modules" .')
   if (edit !== undefined) await run(`sed -i.old '${edit}' ${file}`)
   return run(`${command} 2>&1; echo "exit code $?"`)
 }

@@ -40,7 +40,7 @@ function assertOnlyThePackage(dir: string): void {
   const names = ['README.md', 'LICENSE', 'dist/licenses.txt']
   for (const file of names) assert.ok(existsSync(join(dir, file)), file)
   for (const file of ['tests', 'runtime']) assert.not.ok(existsSync(join(dir, file)), file)
-  assert.equal(readdirSync(join(dir, 'examples')), ['prometheus'])
+  assert.equal(readdirSync(join(dir, 'examples')), ['check', 'prometheus'])
 }
 
 test('npm installs the package from the directory of a fresh clone, and from its packed file', async () => {
