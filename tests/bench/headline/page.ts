@@ -91,11 +91,11 @@ function costOfSyncs(results: Results): string {
 
 ### The cost of syncs
 
-Samsa runs over NATS here, with its default and with \`log.flush.before.commit=false\`. The Kafka that syncs is the same warm cluster, with \`flush.messages=1\` on the topic.
+Samsa runs over NATS here. *Samsa without syncs* has \`log.flush.before.commit=false\`. *Kafka that syncs* is the same warm cluster as *Kafka*, with \`flush.messages=1\` on the topic.
 
 ${table(['', 'Samsa', ...names, ...names.map((name) => `÷ ${name}`)], lines)}
 
-All rows but the single write use the clients of the trial \`busy\`. For slow syncs, a preloaded library holds each thread that syncs, and the keyed records go to ${BUSY_PARTITIONS} partitions.`
+Except for the single write, all rows use the producers and groups of the trial \`busy\`. In the rows with slower syncs, a preloaded library delays each sync, and the producers write to ${BUSY_PARTITIONS} partitions.`
 }
 
 /** Counts the figures in which the other one is ahead of a form of Samsa. Names them, or the rest if that is shorter. */
@@ -172,39 +172,39 @@ run as programs of their own. All have three brokers. Each run gets a new proces
 
 ${mockTable(results)}
 
-- A start lasts from the creation of the process until it prints its addresses.
+- The start time is measured from launching the process until it prints its addresses.
 - A KafkaJS test creates a topic, writes ten records, and reads them in a new group. It runs six times on one cluster, and the first run is shown apart from the other five.
-  KafkaJS itself is warm, but it sleeps for 100 ms whenever it has created a topic.
+  KafkaJS is warmed up beforehand. It sleeps for 100 ms whenever it has created a topic.
 - franz-go writes records of 100 B to six partitions, in batches of 64 KiB and with \`acks=all\`, and then reads them. It sends single records at 2,000 a second, without linger.
 - Samsa's topics have three replicas, unless a row says one.
-- Samsa writes its logs to temporary files, whose page cache does not count as its memory. kfake keeps all records in its process, where they count.
+- Samsa writes its logs to temporary files, whose page cache does not count as its memory. kfake keeps all records in its process, so they count as its memory.
 
-librdkafka's mock has no CreateTopics, so its topics exist from its start. It keeps only the last 5 MB of each partition. The benchmark turns off its delay of a group's first rebalance.
+librdkafka's mock has no CreateTopics, so it starts with the topics already created. It keeps only the last 5 MB of each partition. The benchmark turns off this mock's delay before a group's first rebalance.
 
 ### Where a mock is ahead
 
 ${MOCKS.map((mock) => leads(results, mockRows(results.sizes), 'samsa', mock)).join('\n')}
 
-Both mocks are compiled programs whose brokers share one copy of each record in memory. Samsa starts Node, elects leaders, and replicates records, metadata and the state of groups.
-So a [fault](../guide/faults.md) causes the elections, shrinking ISRs and truncations that Kafka would show. If your tests need none of that, use a mock.
+Both mocks are compiled programs whose brokers share one copy of each record in memory. Samsa has to start Node.js, elect leaders, and replicate records, metadata and the state of groups.
+In return, a [fault](../guide/faults.md) in Samsa causes the elections, shrinking ISRs and truncations that Kafka would show. If your tests need none of that, use a mock.
 
 ### The command and the library
 
 ${startTable(results)}
 
-All runs but the first start have the [code cache](../reference/start-time.md#the-code-cache). The starts in these two tables use the cache that a first start has left. In the other comparisons with the mocks, the KafkaJS tests have run before, so the cache also has the code that handles requests.
-\`startCluster()\` includes the start of Node and the import, and has no console.`
+Only the first start after an installation runs without the [code cache](../reference/start-time.md#the-code-cache). The other start times use the cache that this first start wrote. For the remaining comparisons with the mocks, the KafkaJS tests fill the cache, so it also has the code that handles requests.
+The time of \`startCluster()\` includes starting Node.js and importing Samsa. This cluster has no console.`
 
 /** The methods of the trials that older results lack. */
 const NOTES = {
   busy: `In the trial \`busy\`, ten producers write keyed records of 300 B at full speed, so their batches are tiny, and three groups read them.
-  A delay counts from the producer's call, so it includes the wait among that producer's 2,000 open writes.`,
+  The delay is measured from the call that sends the record. It includes time in the producer's queue, which holds 2,000 unacknowledged records.`,
   'lz4-writes': `With lz4, franz-go writes 250,000 varied JSON records of 1 KiB to the warm clusters.`,
-  'tls-writes': `Over TLS, it writes 250,000 such records uncompressed, to clusters that this load has warmed. All systems use AES-128-GCM, and encrypt only the connections of clients.`,
-  compaction: `The compacted partition has one replica, segments of 20 MB, and nine records for each of 100,000 keys. Only its broker's CPU time counts, and each cluster has compacted twice before.`,
-  'thin-link': `For the catch-up, proxies limit what each node receives from the others, with a round trip of ${ROUND_TRIP_MS} ms. Over NATS, each node has its own server.
-  A broker of a new cluster returns to 600 idle partitions and a backlog for which the link needs ${BACKLOG_SECONDS} s. The measurement begins when 1 % of the backlog has crossed the link.
-  Ten writes a second to the other brokers must succeed meanwhile.`,
+  'tls-writes': `Over TLS, franz-go writes 250,000 such records uncompressed, after a warm-up with the same load. All systems use AES-128-GCM, and encrypt only the connections of clients.`,
+  compaction: `The compacted partition has one replica, segments of 20 MB, and nine records for each of 100,000 keys. Only the CPU time of that replica's broker counts, and each cluster has compacted twice before.`,
+  'thin-link': `For the catch-up, proxies limit the bandwidth into each node, and add a round trip of ${ROUND_TRIP_MS} ms. Over NATS, each node has its own NATS server.
+  In a new cluster, a stopped broker starts again. It has 600 idle partitions, and a backlog whose transfer takes ${BACKLOG_SECONDS} s. The measurement begins when 1 % of the backlog has crossed the link.
+  Meanwhile, a producer writes ten times a second to the other brokers, and these writes must succeed.`,
 }
 
 const notesOf = ({ runs }: Results): string =>
@@ -219,27 +219,27 @@ function warmUpOf({ warmUps = {} }: Results): string {
 
 ### The warm-up for busy partitions
 
-Kafka repeats this load in up to ${STEPS.max} steps of ${WARM_STEP_SECONDS} s until its rate is *level*: the median of the last ${STEPS.compared} steps is at most ${RISE_PERCENT} % above that of the ${STEPS.compared} before them.
+To warm up, Kafka runs the trial \`busy\` in up to ${STEPS.max} steps of ${WARM_STEP_SECONDS} s until its rate is *level*: the median of the last ${STEPS.compared} steps is at most ${RISE_PERCENT} % above that of the ${STEPS.compared} before them.
 Its steps reached ${rates} thousand records a second, which is ${isLevel(warmUps.kafka) ? 'level' : '**not level**, so it may get faster'}.`
 }
 
 const besideKafka = (results: Results): string => `## Beside Apache Kafka
 
 Samsa runs as \`samsa start\`, with its console and a data directory. Its three nodes share one process, so they replicate without sockets.
-*Over NATS*, it has [one process for each node](../operate/setup.md#links-between-nodes), as Kafka has.
+*Samsa over NATS* has [one process for each node](../operate/setup.md#links-between-nodes), as Kafka has.
 Kafka runs as three JVMs with the options of its start script (a fixed heap of 1 GB each, G1), and logs only errors.
-All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`. By default, Samsa [syncs a record](../operate/guarantees.md#power-cuts) before it acknowledges it, and Kafka does not.
+All three systems use three replicas, \`min.insync.replicas=2\` and \`acks=all\`. By default, Samsa [syncs a record](../operate/guarantees.md#power-cuts) before it acknowledges it, and Kafka does not.
 
 ${kafkaTable(results)}${footnoteOf(results, kafkaRows(results.sizes))}
 
-- A start includes formatting the directories.
-- Writes, reads and single records use warm clusters: each has repeated the writes from franz-go until its rate stopped rising (at most 24 times), and has run each other load before.
+- The start time includes formatting the directories.
+- Writes, reads and single records are measured on warm clusters. To warm a cluster, franz-go repeats its writes until the rate stops rising, at most 24 times. Each of the other loads also runs before it is measured.
   The clusters that are not measured stay idle meanwhile.
-- franz-go has the same loads as beside the mocks, and reads from the page cache. Java's producer is Kafka's \`ProducerPerformance\` with records of 1 KiB, in a new JVM for each run.
-- Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
-  In one process, the [control port](../reference/control-api.md) kills the node.
+- franz-go runs the same loads as against the mocks, and its reads come from the page cache. Java's producer is Kafka's \`ProducerPerformance\` with records of 1 KiB, in a new JVM for each run.
+- Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node's process has ended. If a machine goes silent, Samsa waits for the same timeout.
+  When Samsa's nodes share a process, the benchmark kills the leader through the [control port](../reference/control-api.md).
 - The 40 clients are 20 producers with 4,000 records a second together, and 20 consumers in four groups. Each run has a new cluster, and the figure is the mean of the last third of the load.
-- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. The creation counts as complete when the nodes use less than half a core.${notesOf(results)}${warmUpOf(results)}${costOfSyncs(results)}
+- Partitions are created on a new cluster, 1,000 in each topic, and 1 % of them get a record. The creation time ends when the nodes' CPU use falls below half a core.${notesOf(results)}${warmUpOf(results)}${costOfSyncs(results)}
 
 ### Where Kafka is ahead
 
@@ -249,23 +249,23 @@ ${(['samsa', 'nats'] as const).map((form) => leads(results, [...kafkaRows(result
 
 ${mostPartitions(results)}
 
-A partition [costs little until it gets records](../operate/many-partitions.md). Kafka did not run at this size.`
+A partition [needs little memory until it gets records](../operate/many-partitions.md). Kafka was not measured at this size.`
 
 export const pageOf = (results: Results): string => `# Benchmark
 
 ${GENERATED}
 
-All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The exceptions are the separate runs in the table below.' : ''}
-It needs Linux, Java 25, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
+All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The table below lists the trials that ran separately.' : ''}
+The benchmark needs Linux, Java 25, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}
 
-The systems take turns, and the two runs of one round form a *pair*. A figure is the median of its runs. A ratio is the median of the ratios of the pairs,
-with the lowest and the highest in parentheses, so it can differ from the ratio of the figures.
+Each system runs once in each round, and a figure is the median of its runs. The runs of two systems in the same round form a *pair*, which gives one ratio.
+The tables show the median of these ratios, with the lowest and the highest in parentheses. This median can differ from the ratio of the two figures.
 A system is *ahead* if it is better by more than ${LEVEL_PERCENT} %. CPU time and resident memory include all processes of the servers, but not the clients or the page cache.
-No browser has Samsa's console open, which would slow the cluster down.
+No console page is open, because an open page slows Samsa down.
 
-Servers and clients share the machine's cores, so the client often limits a rate. The figures fit a laptop or a CI runner.
+Servers and clients share the machine's cores, so the client is often the bottleneck. The figures apply to a laptop or a CI runner.
 They say nothing about large servers, where Kafka uses many cores and a Samsa node still has one thread.
 
 ${besideMocks(results)}
