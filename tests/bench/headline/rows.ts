@@ -135,7 +135,7 @@ export const titleOf = (results: Results, row: Row): string =>
 /** The paragraph below a table, if one of its titles has the mark. */
 export const footnoteOf = (results: Results, rows: readonly Row[]): string =>
   rows.some((row) => isUnsynced(results, row))
-    ? `\n\n${UNSYNCED_MARK} Samsa did not sync for this figure, as with \`log.flush.before.commit=false\`.`
+    ? `\n\n${UNSYNCED_MARK} This figure was measured while Samsa did not sync records to disk, as with \`log.flush.before.commit=false\`.`
     : ''
 
 export const LEVEL_PERCENT = 10

@@ -42,8 +42,8 @@ ${GENERATED}
 
 ${tableOf(results)}
 
-Samsa runs three nodes in one process here. By default, it [syncs a record](docs/operate/guarantees.md#power-cuts) before it acknowledges it, and Kafka does not.
-For the comparison with the mock, it uses a temporary directory (\`--ephemeral\`), which it never syncs. A mock keeps one copy of each record, while Samsa has three replicas and elections.
+In this table, Samsa runs three nodes in one process. By default, Samsa [syncs a record to disk](docs/operate/guarantees.md#power-cuts) before it acknowledges the write, and Kafka does not.
+For the comparison with the mock, Samsa uses a temporary directory (\`--ephemeral\`), which it never syncs. A mock keeps one copy of each record, while Samsa has three replicas and elections.
 The [benchmark](docs/benchmark/README.md) has the method and the figures with one process for each node. It also shows [where a mock is ahead](docs/benchmark/README.md#where-a-mock-is-ahead). The machine: ${results.machine}.
 
 `
