@@ -156,7 +156,7 @@ test('a figure without syncs has a mark until its trial is measured again', () =
 
   const later = withAdded(stored, resultsOf({ busy }))
   assert.match(readmeOf(later), 'groups read | 60 thousand/s | 30 thousand/s | 5 thousand/s |  |')
-  assert.match(readmeOf(later), /is killed † \|.*† Samsa did not sync/s)
+  assert.match(readmeOf(later), /is killed † \|.*† This figure was measured/s)
   assert.match(pageOf(later), '| 100 thousand/s | 2.5 (1 pair) | 15 (1 pair) | 0.75 (1 pair) |')
 
   const all = withAdded(later, resultsOf({ failover: results.runs['failover'] }))
