@@ -194,6 +194,9 @@ set -eu
 umask 077
 cd "$(dirname "$0")"
 
+# Under an operator with post-quantum keys, nsc 2.16 would make user keys that Samsa cannot use. Older releases lack --alg.
+alg=$(nsc add user --help | grep -q -- --alg && echo --alg=ed25519 || true)
+
 has_user() { nsc describe user --account ${account} --name "$1" >/dev/null 2>&1; }
 check_owner() {
   if has_user "$1" && ! nsc describe user --account ${account} --name "$1" --json | grep -qF 'samsa.${site.clusterId}.'; then
@@ -203,7 +206,7 @@ check_owner() {
 }
 add_node() {
   check_owner "$1"
-  has_user "$1" || nsc add user --account ${account} --name "$1" --allow-pub "$3" --allow-sub "$4"
+  has_user "$1" || nsc add user $alg --account ${account} --name "$1" --allow-pub "$3" --allow-sub "$4"
   mkdir -p "$2"
   nsc generate creds --account ${account} --name "$1" >"$2/nats.creds.draft"
   mv "$2/nats.creds.draft" "$2/nats.creds"

@@ -1,4 +1,7 @@
 /** Follows docs/operate/own-nats.md with the real nsc, and servers in operator mode, without TLS. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { credsAuthenticator } from 'nats'
 import * as assert from 'uvu/assert'
 import { hasHosts } from '../../support/hosts.ts'
 import { clientFolder, skipUnless } from '../../support/peers.ts'
@@ -21,7 +24,8 @@ const asAdministrator = (script: string) =>
 
 test.before(async () => {
   site = openSite([...[1, 2, 3, 4].map(nameOf), ...natsHosts])
-  await asAdministrator(`nsc add operator --name site --sys
+  // Debian's server cannot read the post-quantum keys that nsc gives a new operator.
+  await asAdministrator(`nsc add operator --name site --sys --alg ed25519
     nsc edit operator --account-jwt-server-url nats://${natsHosts[0]}:4222`)
   const resolver = (await asAdministrator('nsc generate config --nats-resolver')).join('\n')
   await startServers(site, resolver.replace('./jwt', '/var/lib/jwt'), { hasTls: false })
@@ -65,6 +69,14 @@ test('a removed machine can no longer log in', async () => {
   await asAdministrator(addAccount)
   assert.match(String(await connect().catch(String)), /Authorization Violation/i)
   await isWhole(site, [1, 2, 3], 100)
+})
+
+test('an operator with post-quantum keys gets users whose keys a node can use', async () => {
+  await site.atDesk(`${init} --out quantum`)
+  await asAdministrator(`nsc add operator --name quantum --alg mldsa44
+    sh quantum/nats-account.sh`)
+  const creds = readFileSync(join(site.desk, 'quantum', nameOf(1), 'nats.creds'))
+  assert.ok(credsAuthenticator(creds)('a challenge'))
 })
 
 if (skipUnless('nats-server', 'nsc') && hasHosts()) test.run()

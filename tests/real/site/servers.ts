@@ -43,7 +43,10 @@ export async function startServers(site: Site, logins: string, { hasTls = true }
     }),
   )
   await until(() =>
-    servers.every(({ errors }) => errors.join().includes('Route connection created')),
+    servers.every(({ child, errors }) => {
+      if (child.exitCode !== null) throw new Error(`NATS has ended: ${errors.join('\n')}`)
+      return errors.join().includes('Route connection created')
+    }),
   )
   return servers
 }

@@ -29,6 +29,8 @@ const SLOW_MS = 1_000
 /** Error codes of nats.js for which waiting does not help. */
 const rejections = new Set(['AUTHORIZATION_VIOLATION', 'BAD_AUTHENTICATION', 'TLS'])
 const BAD_CREDS = 'BAD_CREDS'
+const UNUSABLE_KEY =
+  'nats.creds.file: its key is damaged, or is not an Ed25519 key; create the user with nsc add user --alg ed25519'
 /** The server lacks an option that the node demands. The only such option is TLS. */
 const WITHOUT_TLS = 'SERVER_OPT_NA'
 
@@ -62,6 +64,7 @@ export function dialFailureOf(error: unknown, known: Known): Failure {
   if (code === WITHOUT_TLS) return rejected('it offers no TLS')
   if (code === BAD_CREDS)
     return rejected('nats.creds.file: it holds no token and key of a NATS user')
+  if (error.name === 'NKeysError') return rejected(UNUSABLE_KEY)
   if (rejections.has(code)) return rejected(said)
   if (untrusted.has(code)) {
     return rejected(`its certificate is not signed by a CA that this node trusts (${said})`)

@@ -22,6 +22,9 @@ const credsOf = (nodeId: number) =>
     subscribe: [`samsa.${clusterId}.node.${nodeId}.>`],
   })
 
+/** The key of a throwaway user, from `nsc add user --alg mldsa44`. */
+const POST_QUANTUM_SEED = 'SUPQ2AAMQPRY5ARFSWUWW3HTTSTTE4RHWUSQ2FPY6WSBTJZQW2XH3ZOYKAWVC'
+
 function node(nodeId: number, server: NatsServer, creds: () => string) {
   const troubles: string[] = []
   const link = linkToNats({
@@ -85,6 +88,13 @@ if (hasNatsServer()) {
     })
     assert.match(missing, /nats\.creds\.file: .*\/nowhere\/user\.creds/)
     assert.match(await rejection(server, () => 'a password'), 'nats.creds.file: it holds no')
+    await server.stop()
+  })
+
+  test('a post-quantum key is rejected with the command that makes another one', async () => {
+    const server = await natsServer(undefined, accounts.config)
+    const creds = credsOf(1).replace(/^SU\w+$/m, POST_QUANTUM_SEED)
+    assert.match(await rejection(server, () => creds), /nats\.creds\.file: .*nsc add user --alg/)
     await server.stop()
   })
 }
