@@ -12,7 +12,18 @@ const holdMs = 5_000
 /** Use only one suite per file, because its end may also end the process. */
 export function realSuite(name: string) {
   const test = suite(name)
-  const run = test.run
+  const { run, before } = test
+  // uvu does not show why such a hook has failed.
+  const beforeAll: (hook: Parameters<typeof before>[0]) => void = (hook) =>
+    before(async (context) => {
+      try {
+        await hook(context)
+      } catch (why) {
+        console.error(why)
+        throw why
+      }
+    })
+  test.before = Object.assign(beforeAll, { each: before.each })
   test.run = () => {
     // Runs after the hooks of the suite itself, which may need a certain order.
     test.after.each(endScenario)
