@@ -41,9 +41,9 @@ const quick = '-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
 const javac = 'javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -proc:none -d out'
 const junit = `java ${quick} org.junit.platform.console.ConsoleLauncher execute`
 const mvn = 'mvn --batch-mode'
-/** They bring spring-kafka 3 and 4. */
+/** They bring spring-kafka 3 and 4. The Kafka client of Spring Boot 3.4 cannot use SASL on Java 25. */
 const SPRING_BOOTS = [
-  ['3.4.0', 'spring-boot-starter'],
+  ['3.5.16', 'spring-boot-starter'],
   ['4.2.1', 'spring-boot-starter-kafka'],
 ] as const
 
@@ -171,7 +171,8 @@ function declareRepetitions(): void {
         printf 'import %s;\\n' 'static org.junit.Assert.*' 'org.junit.*' 'samsa.*' > src/test/java/StockTest.java
         printenv RULE >> src/test/java/StockTest.java
         sed -i "s|// samsa|$(printenv GRADLE)|" build.gradle`)
-      assert.match(await run('gradle --no-daemon test'), 'theTopicIsEmptyAtFirst PASSED')
+      const gradle = join(clientFolder('gradle'), 'bin/gradle')
+      assert.match(await run(`'${gradle}' --no-daemon test`), 'theTopicIsEmptyAtFirst PASSED')
     })
 
   test('Quarkus gets its broker from the lines of the manual', async () => {

@@ -66,8 +66,16 @@ export function postgresPrograms(): string | undefined {
 }
 
 /** Only `npm run test:all` needs these, so they are installed only with `--all`. */
-const FRAMEWORKS = ['faststream', 'nestjs', 'nsc', 'running_go', 'spring', 'watermill'] as const
-const isOnlyForAll = (peer: string): boolean => [...FRAMEWORKS, 'node-arm', 'gradle'].includes(peer)
+const FRAMEWORKS = [
+  'faststream',
+  'gradle',
+  'nestjs',
+  'nsc',
+  'running_go',
+  'spring',
+  'watermill',
+] as const
+const isOnlyForAll = (peer: string): boolean => [...FRAMEWORKS, 'node-arm'].includes(peer)
 
 type Installed =
   | (typeof FRAMEWORKS)[number]
@@ -134,7 +142,6 @@ const found = {
   wine: () => inPath('wine') && [runtimes['node-windows'], winePrefix].every(existsSync),
   'platformatic-kafka': () =>
     existsSync(join(peersFolder, 'node_modules/@platformatic/kafka/package.json')),
-  gradle: () => inPath('gradle'),
   javac: () => inPath('javac'),
   'java-clients': () => existsSync(clientFolder('java_2')) && existsSync(clientFolder('java_4')),
   'avro-java': () => existsSync(clientFolder('avro')),
@@ -150,6 +157,7 @@ const found = {
   'schema-clients': () =>
     (['schemas_go', 'schemas_node', 'schemas_python'] as const).map(clientFolder).every(existsSync),
   faststream: () => existsSync(clientFolder('faststream')),
+  gradle: () => existsSync(clientFolder('gradle')),
   nestjs: () => existsSync(clientFolder('nestjs')),
   nsc: () => existsSync(clientFolder('nsc')),
   running_go: () => existsSync(clientFolder('running_go')),

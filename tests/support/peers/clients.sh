@@ -168,6 +168,12 @@ install_watermill() {
 
 install_nsc() { GOBIN="$1" go install github.com/nats-io/nsc/v2@latest; }
 
+# Debian's Gradle cannot run tests on Java 25. Without its dependencies, conda-forge's uses the JDK on the PATH.
+install_gradle() {
+  rmdir "$1"
+  micromamba create --yes --quiet --no-deps --channel conda-forge --prefix "$1" 'gradle>=9.1'
+}
+
 # Our part of these programs may have changed since they were built.
 if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi
 if ! cat "$schema_programs"/go/* | cmp -s - "$clients/schemas_go/built-from"; then rm -rf "$clients/schemas_go"; fi
@@ -188,6 +194,11 @@ if [ "${1:-}" = --all ]; then
   if ! cmp -s "$running_program" "$clients/running_go/built-from"; then rm -rf "$clients/running_go"; fi
   install_client running_go
   install_client nsc
+  if command -v micromamba >/dev/null; then
+    install_client gradle
+  elif [ ! -e "$clients/gradle" ]; then
+    echo "no micromamba here; unpack Gradle 9.1 or later as $clients/gradle" >&2
+  fi
   for name in nestjs spring faststream watermill; do
     if diff -r "$services/$name" "$clients/$name/built-from" >/dev/null 2>&1; then continue; fi
     rm -rf "${clients:?}/$name"

@@ -3,7 +3,8 @@
 # foreman, Chromium, Prometheus, PostgreSQL, Kafka's jars, wine, @platformatic/kafka, by clients.sh the
 # clients of the client matrix, and by runtimes.sh Bun, Deno and Node for other platforms.
 # On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
-# With --all, it adds the frameworks and the emulated ARM that only `npm run test:all` needs.
+# With --all, it adds the frameworks and the emulated ARM that only `npm run test:all` needs,
+# and Gradle if micromamba is on the PATH.
 # Suites whose software is missing skip themselves.
 set -euo pipefail
 
@@ -38,7 +39,6 @@ packages+=(libatomic1)
 if [ "$(uname -m) ${1-}" = 'x86_64 --all' ]; then
   packages+=(qemu-user {libc6,libstdc++6,libatomic1}-arm64-cross)
 fi
-if [ "${1-}" = --all ]; then command -v gradle >/dev/null || packages+=(gradle); fi
 command -v git >/dev/null || packages+=(git)
 # Debian's Node has its headers in another package; others bring them along.
 if [ "$(command -v node)" = /usr/bin/node ] && [ ! -e /usr/include/node/node.h ]; then
