@@ -6,9 +6,12 @@ import { decodeText, lossyText, type WithoutComments } from '../../util/decode-t
 export const readText = (file: string, withoutComments?: WithoutComments): string =>
   decodeText(readFileSync(file), file, withoutComments)
 
-/** For property files, and the configuration of NATS. After a backslash, a line continues the value above it. */
+/** A comment, or a property with the lines that its backslashes join to it. */
+const commentOrProperty = /^([ \t\f]*[#!].*)|^(?:[^\\\r\n]+|\\(?:\r\n|[\s\S]))+/gm
+
+/** For property files, and the configuration of NATS. */
 export const withoutCommentLines: WithoutComments = (text) =>
-  text.replace(/(?<!\\(?:\r\n?|\n))^[ \t\f]*[#!].*/gm, '#')
+  text.replace(commentOrProperty, (line, comment) => (comment === undefined ? line : '#'))
 
 /** For formats in which blanks around a line mean nothing. Each line ends in LF, the last one too. */
 export const trimmedLines = (text: string): string =>

@@ -16,6 +16,7 @@ import {
   withoutJaasComments,
 } from '../../../../runtime/config/jaas.ts'
 import { trustedIn } from '../../../../runtime/config/key-store.ts'
+import { readProperties } from '../../../../runtime/config/properties.ts'
 import { resolveReferences } from '../../../../runtime/config/providers.ts'
 import { readOffsetCheckpoint } from '../../../../runtime/storage/files/checkpoints.ts'
 import {
@@ -161,6 +162,19 @@ test('a secret in a directory is decoded, and the line break of Windows is named
     const refusal = refusalOf(() => resolveReferences(new Map(properties)), ConfigError)
     assert.match(refusal, /password:1: it is not UTF-8/)
     assert.not.match(refusal, 'geh')
+  }
+})
+
+test('a backslash continues only a value, so the comment after it may have Latin-1', () => {
+  const file = join(dir, 'comments.properties')
+  const read = (text: string) => {
+    writeFileSync(file, text, 'latin1')
+    return Object.fromEntries(readProperties(file))
+  }
+  for (const end of ['\n', '\r\n', '\r']) {
+    assert.equal(read(`#a=X required \\${end}#  name="jürgen";${end}b=1`), { b: '1' })
+    assert.equal(read(`b=C:\\\\${end}# für`), { b: 'C:\\' })
+    assert.throws(() => read(`b=1\\${end}# für`), /comments.properties:2: it is not UTF-8/)
   }
 })
 
