@@ -1,7 +1,7 @@
 /** ACLs depend on these functions, so a text must never stand for more addresses than in Kafka. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { addressBits, ipAddressOf, rangeBits } from '../../../util/ip-addresses.ts'
+import { addressBits, ipAddressOf, isLoopback, rangeBits } from '../../../util/ip-addresses.ts'
 
 const covers = (host: string, client: string) => addressBits(client).startsWith(rangeBits(host)!)
 
@@ -28,6 +28,12 @@ test('a range covers only its own family', () => {
   assert.not.ok(covers('::/0', '/10.1.2.3'))
   assert.not.ok(covers('::ffff:a00:0/104', '/10.1.2.3'))
   assert.not.ok(covers('0.0.0.0/0', '/0:0:0:0:0:0:0:1'))
+})
+
+test('the loopback address of IPv6 is known in the form that Java prints, too', () => {
+  for (const host of ['::1', '[::1]', '0:0:0:0:0:0:0:1', '[0:0:0:0:0:0:0:1]'])
+    assert.ok(isLoopback(host), host)
+  for (const host of ['1:0:0:0:0:0:0:1', '0:0:0:0:0:0:0:11']) assert.not.ok(isLoopback(host), host)
 })
 
 test.run()
