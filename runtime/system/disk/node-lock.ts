@@ -108,9 +108,11 @@ function openAfterExit(path: string): number | string {
   return UNNAMED
 }
 
-/** On Windows, a holder keeps the file open, which blocks others. */
+/** Since 0.2 the file names a host, and its holder keeps it open, which blocks others on Windows. */
 const mayLiveWithoutLock = (named: Holder | undefined): boolean =>
-  named !== undefined && named.hasKernelLock !== true && process.platform !== 'win32'
+  named !== undefined &&
+  named.hasKernelLock !== true &&
+  (process.platform !== 'win32' || named.host === undefined)
 
 /** @returns undefined if there is a lock file already */
 function create(path: string, self: Holder): DiskLock | undefined {
@@ -209,9 +211,12 @@ function holderOf(path: string, fd: number, content: string): string | undefined
     : 'a process of another container or machine'
 }
 
-/** Whether the running process that the file names uses neither this file nor this directory. */
-function isCopy(path: string, fd: number, { pid }: Holder): boolean {
-  const open = openFilesOf(pid)
+/**
+ * Whether the running process that the file names uses neither this file nor this directory. Before
+ * version 0.2, a holder named no host and did not keep the file open.
+ */
+function isCopy(path: string, fd: number, { pid, host }: Holder): boolean {
+  const open = host === undefined ? undefined : openFilesOf(pid)
   if (open === undefined) return false
   const held = open.filter((file) => pid !== process.pid || file.fd !== fd)
   const { dev, ino } = fstatSync(fd, { bigint: true })

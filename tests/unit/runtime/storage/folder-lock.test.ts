@@ -100,6 +100,12 @@ if (process.platform === 'linux') {
     return copy
   }
 
+  test('a running process of 0.1 holds the lock, although it keeps no file open', async () => {
+    const { pid, started } = thisProcess()
+    writeFileSync(path, JSON.stringify({ pid, started }))
+    assert.is((await begin(takeIt())).output, `process ${pid}`)
+  })
+
   test('a copy of a locked directory is free, and the original stays locked', async () => {
     const { child } = await begin(takeIt())
     path = join(copyOf(dir), '.lock')
