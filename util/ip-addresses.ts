@@ -91,4 +91,4 @@ export function rangeBits(host: string): string | undefined {
 
 /** @param host - a name or an address, which may have the brackets of a URL */
 export const isLoopback = (host: string): boolean =>
-  /^(localhost|(::ffff:)?127(\.\d+){1,3}|\[?(::|(0:){7})1\]?)$/i.test(host)
+  /^(localhost|(::ffff:)?127(\.\d+){1,3}|(::|(0:){7})1|\[(::|(0:){7})1\])$/i.test(host)

@@ -33,7 +33,8 @@ test('a range covers only its own family', () => {
 test('the loopback address of IPv6 is known in the form that Java prints, too', () => {
   for (const host of ['::1', '[::1]', '0:0:0:0:0:0:0:1', '[0:0:0:0:0:0:0:1]'])
     assert.ok(isLoopback(host), host)
-  for (const host of ['1:0:0:0:0:0:0:1', '0:0:0:0:0:0:0:11']) assert.not.ok(isLoopback(host), host)
+  for (const host of ['1:0:0:0:0:0:0:1', '0:0:0:0:0:0:0:11', '[::1', '::1]'])
+    assert.not.ok(isLoopback(host), host)
 })
 
 test.run()
