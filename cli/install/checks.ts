@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { consoleAddressesOf } from '../../runtime/config/console.ts'
-import { readText, withoutCommentLines } from '../../runtime/config/file-text.ts'
+import { readText, withoutNatsComments } from '../../runtime/config/file-text.ts'
 import { registryAddressesOf } from '../../runtime/config/registry.ts'
 import { printable } from '../../util/printable.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -23,7 +23,7 @@ async function checkFree(addresses: { host: string | null; port: number }[], adv
 
 async function checkNatsServer({ path, beforeInstalling }: MachineFiles): Promise<void> {
   checkRunsInService('nats-server')
-  const text = readText(join(path, 'nats.conf'), withoutCommentLines)
+  const text = readText(join(path, 'nats.conf'), withoutNatsComments)
   const scratch = mkdtempSync(join(tmpdir(), 'samsa-install-'))
   try {
     writeFileSync(join(scratch, 'nats.conf'), beforeInstalling(text))

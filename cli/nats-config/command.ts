@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { readText, withoutCommentLines } from '../../runtime/config/file-text.ts'
+import { readText, withoutNatsComments } from '../../runtime/config/file-text.ts'
 import { nodeConfigOf } from '../../runtime/config/node-file.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { readMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
@@ -70,7 +70,7 @@ export function natsConfig(
 }
 
 export const textIfExists = (path: string): string | undefined =>
-  existsSync(path) ? readText(path, withoutCommentLines) : undefined
+  existsSync(path) ? readText(path, withoutNatsComments) : undefined
 
 /** A server that reloads meanwhile sees the old file or the new one. */
 export function writeSecret(path: string, text: string): void {

@@ -9,9 +9,12 @@ export const readText = (file: string, withoutComments?: WithoutComments): strin
 /** A comment, or a property with the lines that its backslashes join to it. */
 const commentOrProperty = /^([ \t\f]*[#!].*)|^(?:[^\\\r\n]+|\\(?:\r\n|[\s\S]))+/gm
 
-/** For property files, and the configuration of NATS. */
+/** For property files. */
 export const withoutCommentLines: WithoutComments = (text) =>
   text.replace(commentOrProperty, (line, comment) => (comment === undefined ? line : '#'))
+
+export const withoutNatsComments: WithoutComments = (text) =>
+  withoutCommentLines(text).replace(/^[ \t]*\/\/.*/gm, '#')
 
 /** For formats in which blanks around a line mean nothing. Each line ends in LF, the last one too. */
 export const trimmedLines = (text: string): string =>

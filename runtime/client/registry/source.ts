@@ -20,6 +20,14 @@ const onlyInJsonSchema = ['object', 'integer', 'number']
 const jsonSchemaKeywords =
   /^(\$\w+|properties|required|(one|any|all)Of|enum|const|pattern|format|(min|max)(imum|Length|Items))$/
 
+/** A string of Protobuf or JSON without its escapes, or a comment. */
+const stringOrComment = /("[^"\n]*"?|'[^'\n]*'?)|\/\/[^\r\n]*|\/\*.*?(?:\*\/|$)/gs
+
+const withoutComments = (text: string): string =>
+  text
+    .replace(/\\["'\\]/g, '_')
+    .replace(stringOrComment, (found, string) => string ?? found.replace(/[^\r\n]+/g, ' '))
+
 /** A schema that is valid in both formats counts as Avro, which is the registry's default. */
 function isJsonSchema(json: Json | undefined): boolean {
   if (!(json instanceof Map)) return typeof json === 'boolean'
@@ -37,8 +45,7 @@ function typeOf(text: string): SchemaType {
     return isJsonSchema(readJson(text)) ? 'JSON' : 'AVRO'
   } catch (why) {
     // The type of broken JSON is unknown, but its mistake is known, with line and column.
-    const code = text.replace(/\/\/[^\n]*|\/\*.*?(\*\/|$)/gs, '')
-    if (/^\s*[{["]/.test(code)) throw why
+    if (/^\s*[{["]/.test(withoutComments(text))) throw why
     return 'PROTOBUF'
   }
 }
@@ -54,8 +61,9 @@ export function schemaSourceOf(given: string | object, schemaType?: SchemaType):
 
 /** @throws UserError */
 export function sourceIn(bytes: Buffer, schemaType?: SchemaType): SchemaSource {
+  const text = decodeText(bytes, undefined, withoutComments)
   // The same schema must get the same id on Windows.
-  return schemaSourceOf(decodeText(bytes).replaceAll('\r\n', '\n'), schemaType)
+  return schemaSourceOf(text.replaceAll('\r\n', '\n'), schemaType)
 }
 
 /** @throws UserError that does not name the file */

@@ -176,6 +176,16 @@ test('the content tells the type of a schema, however its file was saved', () =>
   assert.throws(() => sourceIn(Buffer.from('{"doc":"é"}', 'latin1')), /not UTF-8/)
 })
 
+test('a schema file may have Latin-1 only in its comments', () => {
+  const read = (text: string) => sourceIn(Buffer.from(text, 'latin1'))
+  const proto = (value: string) =>
+    `// Jürgen's\n/* für\n */ option java_package = ${value}; // größe`
+  assert.is(read(proto('"a"')).schemaType, 'PROTOBUF')
+  assert.is(read('// größe\n{"type":"int"}').schemaType, 'AVRO')
+  for (const value of ['"//ü"', "'//ü'", '"\\"/*ü*/"', 'ü'])
+    assert.throws(() => read(proto(value)), /line 3: it is not UTF-8/, value)
+})
+
 test('the changes between versions keep long numbers, and ignore a new comma', () => {
   const lines = (schema: string) => schemaLines({ schema, schemaType: 'JSON', references: [] })
   const found = changedLines(lines('{"a":1,"b":"{,}"}'), lines('{"b":"{,}","c":9007199254740993}'))

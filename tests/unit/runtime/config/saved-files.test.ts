@@ -7,6 +7,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretIn } from '../../../../cli/container/variables.ts'
 import { readOffsetsCsv as readCsv } from '../../../../cli/kafka-scripts/offsets-csv.ts'
+import { textIfExists } from '../../../../cli/nats-config/command.ts'
 import { ConfigError } from '../../../../runtime/config/config-error.ts'
 import { readText, trimmedLines } from '../../../../runtime/config/file-text.ts'
 import {
@@ -186,6 +187,14 @@ test('a JAAS file may have Latin-1 only in its comments', () => {
   }
   assert.is(read('x')?.get('b'), 'x')
   assert.throws(() => read('//ü'), /jaas.conf:3: it is not UTF-8/)
+})
+
+test('the configuration of NATS may have Latin-1 in both kinds of comment lines', () => {
+  const file = join(dir, 'nats.conf')
+  writeFileSync(file, '# für\r\n  // größe\r\nport: 4222\r\n', 'latin1')
+  assert.match(textIfExists(file)!, 'port: 4222')
+  writeFileSync(file, '// größe\nroutes: [nats://jürgen@a]\n', 'latin1')
+  assert.throws(() => textIfExists(file), /nats.conf:2: it is not UTF-8/)
 })
 
 test('a valid text keeps its replacement characters', () => {
