@@ -23,16 +23,26 @@ async function headOf(chunks: AsyncIterator<Buffer>): Promise<Buffer> {
   return head
 }
 
+const newlinesIn = (text: string): number => text.split('\n').length - 1
+
 /** @returns a function that converts each chunk to UTF-8; without a chunk, it checks the end */
 function converter(encoding: string): (chunk?: Buffer) => Buffer {
-  const decoder = new TextDecoder(encoding, { fatal: true })
+  const strict = new TextDecoder(encoding, { fatal: true })
+  // The strict decoder does not say where it has failed.
+  const lossy = new TextDecoder(encoding)
+  let line = 1
   return (chunk) => {
+    const options = { stream: chunk !== undefined }
+    const text = lossy.decode(chunk, options)
     try {
-      return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }))
+      strict.decode(chunk, options)
     } catch (cause) {
-      const problem = 'the input has the byte-order mark of UTF-16, but is no such text'
+      line += newlinesIn(text.slice(0, text.indexOf('\ufffd')))
+      const problem = `line ${line} is not UTF-16, although the input begins with its byte-order mark`
       throw new UserError(`${problem}; --whole writes bytes as they are`, { cause })
     }
+    line += newlinesIn(text)
+    return Buffer.from(text)
   }
 }
 

@@ -45,7 +45,13 @@ test('a text has the same lines with CRLF, with a byte-order mark and in UTF-16'
   }
   assert.equal(await linesIn(Buffer.from('a')), ['a'])
   assert.equal(await linesIn(Buffer.alloc(0)), [])
-  assert.ok(isRejection('UTF-16')(await linesIn(utf16().subarray(0, -1)).catch((why) => why)))
+})
+
+test('broken UTF-16 is rejected with its line', async () => {
+  const halfCharacter = Buffer.from('\ufeffa\r\n\ufffd\r\nb\ud83d\r\nc', 'utf16le')
+  const cutOff = Buffer.from('\ufeffa\r\n\r\nb', 'utf16le').subarray(0, -1)
+  for (const bytes of [halfCharacter, cutOff])
+    assert.ok(isRejection('line 3 is not UTF-16')(await linesIn(bytes).catch((why) => why)))
 })
 
 test('indented JSON is joined as soon as it ends, and all lines keep their numbers', async () => {
