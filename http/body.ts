@@ -109,7 +109,7 @@ export function parseBody(
   const whole = Buffer.concat(chunks.splice(0))
   if (!isUtf8(whole))
     throw new HttpError(400, 'the body is not UTF-8; convert it, and send binary data as base64')
-  const text = whole.toString().replace(/^\uFEFF/, '')
+  const text = new TextDecoder().decode(whole)
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
