@@ -26,7 +26,6 @@ export const AUTH_XID = -4
 /** The default of `jute.maxbuffer`. */
 export const REQUEST_BYTES_MAX = 0xfffff
 
-export const EPHEMERAL_FLAG = 1
 export const SEQUENTIAL_FLAG = 2
 
 export const ERROR_CODES = {

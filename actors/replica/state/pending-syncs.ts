@@ -19,8 +19,6 @@ const SLOW_DISK = `a replica has waited ${SLOW_SYNC_MS / 1_000} s for the syncs 
 export const isDiskSlow = ({ ms, msSinceQuick }: RunningSync): boolean =>
   ms >= SLOW_SYNC_MS || (ms >= QUICK_SYNC_MS && msSinceQuick >= SLOW_SYNC_MS / 2)
 
-export type PendingSyncs = ReturnType<typeof createPendingSyncs>
-
 /** @param onSynced - not called if the sync fails. The failure listener of the log directory reports that. */
 export function createPendingSyncs(
   ports: WarningPorts & PortsOf<'halt' | 'slowDisks'>,

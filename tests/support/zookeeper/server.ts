@@ -4,13 +4,10 @@ import type { Dial } from '../../../transport/tcp/dial.ts'
 import { frameReader } from '../../../transport/tcp/frames.ts'
 import type { Accept, Socket } from '../../../transport/tcp/socket.ts'
 import { frameOf, type JuteField, JuteReader } from '../../../transport/zookeeper/jute.ts'
-import {
-  EPHEMERAL_FLAG,
-  ERROR_CODES,
-  OPCODES,
-  SEQUENTIAL_FLAG,
-} from '../../../transport/zookeeper/protocol.ts'
+import { ERROR_CODES, OPCODES, SEQUENTIAL_FLAG } from '../../../transport/zookeeper/protocol.ts'
 import { Refused, type Session, type Tree, type TreeNode, type TreeOperation } from './tree.ts'
+
+const EPHEMERAL_FLAG = 1
 
 export type ServerOptions = {
   /** Users of SASL DIGEST-MD5, with their passwords. */
