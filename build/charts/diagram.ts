@@ -80,8 +80,11 @@ function levelOf(level: AnyStateNode, prefix: string): Drawn {
     if (!isInside) dashed.push(idOf(box))
   }
   const between = arrows.filter(({ from, to }) => from !== to)
-  for (const [ends, alike] of groupBy(between, ({ from, to }) => `${idOf(from)} --> ${idOf(to)}`)) {
-    const label = [...groupBy(alike, ({ event }) => event)].map(labelOf).join(',<br>')
+  for (const [ends, alike] of Map.groupBy(
+    between,
+    ({ from, to }) => `${idOf(from)} --> ${idOf(to)}`,
+  )) {
+    const label = [...Map.groupBy(alike, ({ event }) => event)].map(labelOf).join(',<br>')
     lines.push(label ? `${ends}: ${label}` : ends)
   }
   for (const state of childrenOf(level)) {
@@ -135,9 +138,3 @@ const wrap = (text: string): string =>
   text.replace(new RegExp(`(?=.{${LABEL_COLUMNS + 1}})(.{1,${LABEL_COLUMNS}}) `, 'g'), '$1<br>')
 
 const indent = (line: string): string => `  ${line}`
-
-export function groupBy<Item>(items: Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>()
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item])
-  return groups
-}

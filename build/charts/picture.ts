@@ -16,7 +16,6 @@ import {
 } from '../../console/model/drawing.ts'
 import { ANY_STATE, type Arrow, arrowsIn, crowdedStarts, guardOf, START } from './arrows.ts'
 import { alternativesOf, childrenOf, eventOf, statesFrom } from './charts.ts'
-import { groupBy } from './diagram.ts'
 import type { LayOut, Size } from './layouts.ts'
 import { wordsOf } from './words/words.ts'
 
@@ -88,7 +87,10 @@ async function levelOf(level: AnyStateNode, style: Style): Promise<LaidOutChart>
   for (const state of outside) parts.push(boxOf('outside', state, sizeOf(state.key, [])))
   if (hasAny)
     parts.push(boxOf('any', level, { ...sizeOf(anyName(level.path.at(-1)), []), height: 22 }))
-  const merged = groupBy(between, (it) => `${ends.indexOf(it.from)} ${ends.indexOf(targetOf(it))}`)
+  const merged = Map.groupBy(
+    between,
+    (it) => `${ends.indexOf(it.from)} ${ends.indexOf(targetOf(it))}`,
+  )
   const arrows = [...merged].map(([key, alike]) => {
     const [from = 0, to = 0] = key.split(' ').map(Number)
     const lines = style.isCompact ? [] : labelOf(alike)
