@@ -86,10 +86,7 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
   /** Half a session, so that there is time to retry before the session expires. */
   const heartbeatTimeoutMs = config.int('broker.session.timeout.ms') / 2
   const surveys = createSurveys(ports, heartbeatTimeoutMs)
-  let resolveUnfenced: () => void
-  const unfenced = new Promise<void>((resolve) => {
-    resolveUnfenced = resolve
-  })
+  const { promise: unfenced, resolve: resolveUnfenced } = Promise.withResolvers<void>()
 
   const registrationTimeoutMs = config.int('initial.broker.registration.timeout.ms')
   const charts = hostChart(ports, brokerLifecycle, {

@@ -8,10 +8,7 @@ export function createNodeLifecycle(log: Logger) {
   const { isOver, end, onEnd } = createKillSwitch()
   const atKill: (() => void)[] = []
   let failure: Error | undefined
-  let fail: (why: Error) => void = () => {}
-  const failed = new Promise<Error>((resolve) => {
-    fail = resolve
-  })
+  const { promise: failed, resolve: fail } = Promise.withResolvers<Error>()
   const over = new Promise<void>((resolve) => onEnd(resolve))
 
   /** The newest part stops first. Parts that start meanwhile are left for another call. */

@@ -44,10 +44,7 @@ export function connectZooKeeper(settings: SessionSettings, ports: SessionPorts)
   let connection: ZkConnection | undefined
   let ended: ZooKeeperError | undefined
   let timer: Timer | undefined
-  let settle: { resolve(connection: ZkConnection): void; reject(why: Error): void }
-  const ready = new Promise<ZkConnection>((resolve, reject) => {
-    settle = { resolve, reject }
-  })
+  const { promise: ready, ...settle } = Promise.withResolvers<ZkConnection>()
   // It may fail before anybody waits. Each caller that waits still gets the failure.
   ready.catch(() => {})
 
