@@ -180,8 +180,7 @@ async function* recordsOfInput(command: ProduceCommand, parse: Parse) {
   const { whole } = command
   if (process.stdin.isTTY) console.error(`one record${whole ? '' : ' a line'}; Ctrl-D ends`)
   if (!whole) return yield* recordsOfStream(process.stdin, command, parse)
-  const chunks: Buffer[] = []
-  for await (const chunk of process.stdin) chunks.push(chunk)
+  const chunks = await Array.fromAsync<Buffer>(process.stdin)
   yield* recordsIn([[Buffer.concat(chunks)]], parse)
 }
 

@@ -137,8 +137,7 @@ async function linesIn(text: string, isJson: boolean): Promise<string[]> {
   if (!isJson) return text.replace(/\r$/, '').split(/\r?\n/)
   // Files that were joined have a byte-order mark at each beginning.
   const lines = text.split(/(?:\r\n?|\n)\ufeff?/).map((line) => Buffer.from(line))
-  const joined: Buffer[][] = []
-  for await (const batch of withJsonOnOneLine([lines])) joined.push(batch)
+  const joined = await Array.fromAsync(withJsonOnOneLine([lines]))
   return joined.flat().map((line) => (line.toString().trim() === '' ? '' : line.toString()))
 }
 

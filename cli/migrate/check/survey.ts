@@ -78,11 +78,8 @@ function blockerList() {
   }
 }
 
-async function all<T>(groups: AsyncIterable<T[]>): Promise<T[]> {
-  const found: T[][] = []
-  for await (const group of groups) found.push(group)
-  return found.flat()
-}
+const all = async <T>(groups: AsyncIterable<T[]>): Promise<T[]> =>
+  (await Array.fromAsync(groups)).flat()
 
 /** @returns undefined if the znode is missing or blocks the migration */
 const readOne = async <T>(source: ZnodeSource, path: string, decode: (data: Buffer) => T) =>
