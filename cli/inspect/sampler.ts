@@ -41,8 +41,7 @@ export function createSampler(limits: SamplerLimits, nowMs: () => number) {
     /** @returns undefined if the transition is left out */
     sample(transition: Transition, source: TransitionSource): Shown | undefined {
       const { node, chart, entity, status } = transition
-      const entities = charts.get(chart) ?? new Map<string, Shown>()
-      charts.set(chart, entities)
+      const entities = charts.getOrInsertComputed(chart, () => new Map())
       const key = JSON.stringify([node, entity])
       const before = entities.get(key)
       if (before === undefined && !evict(entities)) return undefined

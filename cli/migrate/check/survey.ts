@@ -64,8 +64,7 @@ function blockerList() {
   return {
     add({ message }: Error): void {
       const advice = message.slice(message.lastIndexOf('. ') + 2)
-      const alike = byAdvice.get(advice) ?? { count: 0, messages: [] }
-      byAdvice.set(advice, alike)
+      const alike = byAdvice.getOrInsert(advice, { count: 0, messages: [] })
       if (alike.messages.includes(message)) return
       if (alike.count++ < ALIKE_MAX) alike.messages.push(message)
     },

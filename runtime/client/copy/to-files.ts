@@ -118,8 +118,7 @@ function schemaFiles(
       }
       texts.set(id, schema.schema)
       if (schema.schemaType === 'AVRO' && parse) hasOlderAvro ||= !isValidAsNew(await parse())
-      const entry = subjects.get(subject) ?? { versions: [] }
-      subjects.set(subject, entry)
+      const entry = subjects.getOrInsert(subject, { versions: [] })
       const { schemaType, references } = schema
       const version = entry.versions.length + 1
       const file = `schemas/${nameOf(`${subject}-v${version}`)}.${extensions[schemaType]}`
