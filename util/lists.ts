@@ -6,8 +6,12 @@ export function pushTo<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
   else list.push(item)
 }
 
-export const isSameList = <T>(a: readonly T[], b: readonly T[]): boolean =>
-  a === b || (a.length === b.length && a.every((each, index) => each === b[index]))
+export function isSameList<T>(a: readonly T[], b: readonly T[]): boolean {
+  if (a === b) return true
+  if (a.length !== b.length) return false
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
+  return true
+}
 
 /** Items with equal keys keep their order. */
 export const sortedBy = <T>(items: readonly T[], keyOf: (item: T) => string | number): T[] =>

@@ -3,12 +3,12 @@
  * change for each state is computed once and copied for the others.
  */
 import type { RecordOf } from '../../transport/records/metadata.ts'
+import { isSameList } from '../../util/lists.ts'
 import type { PartitionRef, PartitionState } from '../metadata/image.ts'
 import { type ClusterState, ownRules } from './cluster.ts'
 import {
   type ChangeRules,
   type ElectionType,
-  equal,
   type PartitionTarget,
   partitionChange,
 } from './partition-change.ts'
@@ -67,10 +67,10 @@ const isSameCase = (known: Decided, partition: PartitionState, target: Target): 
   known.partition.addingReplicas === partition.addingReplicas &&
   known.partition.removingReplicas === partition.removingReplicas &&
   known.target.leaderRecoveryState === target.leaderRecoveryState &&
-  isSameList(known.target.isr, target.isr) &&
-  isSameList(known.target.leaving, target.leaving) &&
-  isSameList(known.target.unclean, target.unclean) &&
-  isSameList(known.target.directories, target.directories)
+  isSameIfAny(known.target.isr, target.isr) &&
+  isSameIfAny(known.target.leaving, target.leaving) &&
+  isSameIfAny(known.target.unclean, target.unclean) &&
+  isSameIfAny(known.target.directories, target.directories)
 
-const isSameList = <T>(a: readonly T[] | undefined, b: readonly T[] | undefined): boolean =>
-  a === undefined || b === undefined ? a === b : equal(a, b)
+const isSameIfAny = <T>(a: readonly T[] | undefined, b: readonly T[] | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : isSameList(a, b)

@@ -9,6 +9,7 @@
 
 import type { RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../../util/invariant.ts'
+import { isSameList } from '../../util/lists.ts'
 import { directoryOn } from '../metadata/directory-ids.ts'
 import type { PartitionState } from '../metadata/image.ts'
 import { chooseLeader, type ElectedLeader, type ElectionStep, NO_LEADER } from './choose-leader.ts'
@@ -88,8 +89,9 @@ export function partitionChange(
   const leaderRecoveryState = unclean
     ? RECOVERING
     : (target.leaderRecoveryState ?? before.leaderRecoveryState)
-  const replicasChanged = !equal(desired.replicas, before.replicas)
-  const moved = target.directories !== undefined && !equal(target.directories, known.directories)
+  const replicasChanged = !isSameList(desired.replicas, before.replicas)
+  const moved =
+    target.directories !== undefined && !isSameList(target.directories, known.directories)
   const change: RecordOf<'PartitionChangeRecord'> = {
     ...unchangedPartition(topicId, before.partition),
     isr: changedList(isr, before.isr),
@@ -243,14 +245,8 @@ const directories = (
 export const isReassigning = (partition: PartitionState): boolean =>
   partition.addingReplicas.length + partition.removingReplicas.length > 0
 
-export function equal<T>(a: readonly T[], b: readonly T[]): boolean {
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
-  return true
-}
-
 const changedList = (next: readonly number[], before: readonly number[]): number[] | null =>
-  equal(next, before) ? null : [...next]
+  isSameList(next, before) ? null : [...next]
 
 const isNothing = (change: RecordOf<'PartitionChangeRecord'>): boolean =>
   change.leader === UNCHANGED &&

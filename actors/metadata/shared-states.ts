@@ -2,6 +2,8 @@
  * Stores equal states of partitions once. Apart from their epochs, a million partitions have few
  * different states, so each row of the table keeps only the id of its state.
  */
+
+import { isSameList } from '../../util/lists.ts'
 import type { PartitionState, SharedFields } from './image.ts'
 import type { PartitionCount } from './partition-counts.ts'
 
@@ -42,7 +44,7 @@ export function createSharedStates(
     const shared: SharedState = {
       replicas,
       directories: frozen(state.directories),
-      isr: areEqual(state.isr, replicas) ? replicas : frozen(state.isr),
+      isr: isSameList(state.isr, replicas) ? replicas : frozen(state.isr),
       removingReplicas: frozen(state.removingReplicas),
       addingReplicas: frozen(state.addingReplicas),
       leader: state.leader,
@@ -162,11 +164,5 @@ function hashOf(keyLength: number, directories: readonly string[]): number {
 function isSame(shared: SharedState, keyLength: number, directories: readonly string[]): boolean {
   if (shared.key.length !== keyLength) return false
   for (let at = 0; at < keyLength; at++) if (shared.key[at] !== key[at]) return false
-  return shared.directories === directories || areEqual(shared.directories, directories)
-}
-
-function areEqual<T>(some: readonly T[], others: readonly T[]): boolean {
-  if (some.length !== others.length) return false
-  for (let index = 0; index < some.length; index++) if (some[index] !== others[index]) return false
-  return true
+  return isSameList(shared.directories, directories)
 }
