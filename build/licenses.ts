@@ -1,10 +1,9 @@
 /** Collects the licences of bundled packages, which must ship with their code. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { Metafile } from 'esbuild'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
+const root = join(import.meta.dirname, '..')
 
 /** The licences of all packages among the inputs of a bundle. */
 export function licensesOf(heading: string, inputs: Metafile['inputs']): string {

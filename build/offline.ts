@@ -14,7 +14,6 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { isBuildCurrent } from './sources.js'
 
 type Manifest = {
@@ -25,7 +24,7 @@ type Manifest = {
 }
 type Lock = { packages: Record<string, { dev?: true; devOptional?: true }> }
 
-const root = fileURLToPath(new URL('..', import.meta.url))
+const root = join(import.meta.dirname, '..')
 const json = (name: string) => JSON.parse(readFileSync(join(root, name), 'utf8'))
 
 if (!isBuildCurrent(root)) await import('./package.ts')

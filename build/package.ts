@@ -11,7 +11,6 @@ import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { clientCodecs, startCodecs } from './codecs.ts'
 import { buildPage } from './console/page.ts'
@@ -21,7 +20,7 @@ import { describeSources, noteBuilt } from './sources.js'
 import { buildSplit } from './split.ts'
 import { copyTypes } from './types.ts'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
+const root = join(import.meta.dirname, '..')
 const dist = join(root, 'dist')
 const INDEX = 'packages/npm/index'
 

@@ -4,7 +4,6 @@
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { isBuildCurrent } from './sources.js'
 
 export type PackageManifest = {
@@ -18,7 +17,7 @@ type Lock = { packages: Record<string, { dev?: true; optional?: true; devOptiona
 /** The lock file lists nested packages separately. */
 const unneeded = /^(node_modules|code-cache|__pycache__|\..*)$|\.([cm]?ts|map)$/
 
-export const root = fileURLToPath(new URL('..', import.meta.url))
+export const root = join(import.meta.dirname, '..')
 export const read = (path: string) => readFileSync(join(root, path))
 export const lines = (...all: string[]) => Buffer.from(`${all.join('\n')}\n`)
 export const manifest: PackageManifest = JSON.parse(String(read('package.json')))

@@ -1,12 +1,11 @@
 /** Bundles the console's page. The result needs no other server than Samsa. */
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { drawCharts } from '../charts/drawing.ts'
 import { storedLayouts } from '../charts/layouts.ts'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const root = join(import.meta.dirname, '../..')
 const PAGE = 'console/page'
 
 export const pageOptions = {
