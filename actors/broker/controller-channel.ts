@@ -25,6 +25,7 @@ import { ListPartitionReassignments } from '../../transport/messages/46-list-par
 import { DescribeQuorum } from '../../transport/messages/55-describe-quorum.ts'
 import { AlterPartition } from '../../transport/messages/56-alter-partition.ts'
 import { EnvelopeWithOffset } from '../../transport/messages/58-envelope.ts'
+import { AllocateProducerIds } from '../../transport/messages/67-allocate-producer-ids.ts'
 import { AssignReplicasToDirs } from '../../transport/messages/73-assign-replicas-to-dirs.ts'
 import { RemoveRaftVoter } from '../../transport/messages/81-remove-raft-voter.ts'
 import { DefaultPrincipalData } from '../../transport/messages/records/principal.ts'
@@ -77,10 +78,11 @@ const VERSION_BYTES = 2
 
 /**
  * The controller must not accept a copy of an ISR change that it has rejected (P1). Directory
- * assignments have no epoch, so a late copy could undo a later assignment (S19).
+ * assignments have no epoch, so a late copy could undo a later assignment (S19). If each copy allocated
+ * its own producer ids, no attempt would succeed while a commit takes longer than an attempt.
  */
 const isDecidedOnce = ({ key }: Api): boolean =>
-  key === AlterPartition.key || key === AssignReplicasToDirs.key
+  key === AlterPartition.key || key === AssignReplicasToDirs.key || key === AllocateProducerIds.key
 
 /** A second copy of a forwarded change could have a second effect (M9). */
 const isSentOnce = (api: Api, link: Link): boolean =>

@@ -8,6 +8,7 @@ import { AllocateProducerIds } from '../../../transport/messages/67-allocate-pro
 import { errorName, KafkaError, reject } from '../../../transport/protocol/errors.ts'
 import { errorMessage } from '../../../util/error-message.ts'
 import { invariant, rethrowIfBroken } from '../../../util/invariant.ts'
+import type { LinkClock } from '../../../util/timers.ts'
 import {
   type FailureStreak,
   type WarningPorts,
@@ -18,6 +19,7 @@ import type { ControllerChannel } from '../../requests/controller-channel.ts'
 
 type Ports = WarningPorts & {
   nodeId: number
+  clock: LinkClock
   brokerEpoch(): number
   controller: ControllerChannel
   halt(why: unknown): void
@@ -29,7 +31,9 @@ export type ProducerIds = {
   next(): number | Promise<number>
 }
 
-const TIMEOUT_MS = 5_000
+const CLIENT_WAIT_MS = 5_000
+/** The request outlasts a client's wait, so that a slow controller's block serves the client's retry. */
+const TIMEOUT_MS = 30_000
 /** The next block is requested when this fraction of the current one is used. */
 const PREFETCH_AT = 0.9
 
@@ -83,10 +87,18 @@ export function createProducerIds(ports: Ports): ProducerIds {
     return id
   }
 
+  function nextBlock(): Promise<void> {
+    const { promise, resolve, reject: fail } = Promise.withResolvers<void>()
+    const giveUp = () => fail(new KafkaError('REQUEST_TIMED_OUT', 'no controller has responded'))
+    const timer = clock.setTimeout(giveUp, CLIENT_WAIT_MS)
+    prefetch().then(resolve, fail)
+    return promise.finally(() => clock.clearTimeout(timer))
+  }
+
   async function nextIdLater(): Promise<number> {
     for (;;) {
       try {
-        await prefetch()
+        await nextBlock()
       } catch (cause) {
         rethrowIfBroken(cause)
         const why = cause instanceof KafkaError ? cause.code : errorMessage(cause)

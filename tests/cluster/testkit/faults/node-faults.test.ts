@@ -2,8 +2,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../../packages/npm/index.ts'
 import { Metadata } from '../../../../transport/messages/03-metadata.ts'
+import { InitProducerId } from '../../../../transport/messages/22-init-producer-id.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
-import { untilAbove } from '../../../support/hang.ts'
+import { requestOf } from '../../../support/any-request.ts'
+import { eventually, untilAbove } from '../../../support/hang.ts'
 import { dialRaw } from '../../../support/raw.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { assertTimeout, consuming, kafkaOf, sendOne } from '../support.ts'
@@ -108,6 +111,19 @@ test('a client that creates a topic waits for the slow disks of the controllers'
   for (const { id } of cluster.nodes) cluster.disk(id).heal()
   await creating
   await admin.disconnect()
+})
+
+test('a producer gets its id although the controllers need seconds for each commit', async () => {
+  await using slow = await startCluster({ brokers: 1 })
+  // This outlasts both an attempt of the broker and the wait of a client.
+  slow.disk(1).slow({ ms: 5_500 })
+  using client = await dialRaw(slow.bootstrapServers)
+  const fields = { transactionalId: null, producerId: -1, producerEpoch: -1 }
+  const request = requestOf(InitProducerId, 4, fields)
+  const ask = async () => errorName((await client.send(InitProducerId, 4, request)).errorCode)
+  assert.is(await ask(), 'COORDINATOR_LOAD_IN_PROGRESS')
+  await eventually('a producer id', ask, (error) => error === 'NONE')
+  slow.heal()
 })
 
 test('old records are deleted when the time has come', async () => {
