@@ -31,6 +31,8 @@ const END_WAIT_MS = 100
  * until the last record is this old. After that, a partition is probably offline, and they would only hold connections.
  */
 const SLOW_END_MS = 1_000
+/** Other requests may keep appending records. A broker waits 4 s for its request to the coordinator. */
+const WAIT_MS_MAX = 3_000
 
 function find(env: TxnEnv, transactionalId: string): TxnScope {
   const shard = txnShardOf(env, transactionalId)
@@ -53,14 +55,17 @@ export async function whenFree<T>(
   act: (scope: TxnScope) => Promise<T>,
 ): Promise<T> {
   const { clock } = env
-  const { appendedAt } = find(env, transactionalId).txn
-  const deadline = Math.max(clock.monotonic() + END_WAIT_MS, appendedAt + SLOW_END_MS)
+  const beganAt = clock.monotonic()
+  function leftMs({ appendedAt }: TxnScope['txn']): number {
+    const deadline = Math.max(beganAt + END_WAIT_MS, appendedAt + SLOW_END_MS)
+    return Math.min(deadline, beganAt + WAIT_MS_MAX) - clock.monotonic()
+  }
   for (;;) {
-    const leftMs = deadline - clock.monotonic()
-    await waitWhileBusy(find(env, transactionalId).txn, clock, leftMs)
+    const { txn } = find(env, transactionalId)
+    await waitWhileBusy(txn, clock, leftMs(txn))
     const scope = find(env, transactionalId)
     if (!isStoring(scope.txn)) return act(scope)
-    if (clock.monotonic() < deadline) continue
+    if (leftMs(scope.txn) > 0) continue
     reject('CONCURRENT_TRANSACTIONS', `${transactionalId}: the last request is being stored`)
   }
 }

@@ -247,6 +247,23 @@ test('the next transaction waits for slow markers, but only briefly for stuck on
   }
 })
 
+test('the next transaction also waits for the record that follows slow markers', async () => {
+  const { on, it } = await coordinated({}, { verdict: undefined })
+  const producer = (await outcome(
+    on,
+    it.endTransaction(ending(await begun(on, it)), 2),
+  )) as Producer
+  const adding = it.addPartitions({ transactionalId, producer, partitions: [orders(1)] }, 2)
+  adding.catch(() => {})
+  await on.clock.advance(700)
+  on.log.prompt = false
+  for (const requested of on.asked) requested.answer('NONE')
+  for (let step = 0; step < 7; step++) await on.clock.advance(100)
+  on.log.prompt = true
+  on.log.commit()
+  assert.is(await outcome(on, adding), undefined)
+})
+
 test('markers go to the partitions that lack them, until all have one', async () => {
   const { on, it } = await coordinated({}, { verdict: undefined })
   const producer = await begun(on, it, [orders(0), orders(2)])
