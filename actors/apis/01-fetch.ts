@@ -124,8 +124,11 @@ function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): Fet
       caller.authorizer === undefined || replicaId >= 0 ? undefined : topicCheck(caller, host),
     rejectsIfIdle:
       replicaId < 0 && host.cutOff.isActive()
-        ? ({ topic: name, topicId, partition }) =>
-            isRejectedByCut(host, caller, { name, topicId }, partition)
+        ? ({ topic: name, topicId, partition }) => {
+            const isRejected = isRejectedByCut(host, caller, { name, topicId }, partition)
+            if (isRejected) host.cutOff.noteRejectedFetch(caller)
+            return isRejected
+          }
         : undefined,
     reader: leaderOnly ? undefined : { rack: request.rackId, listenerName: caller.listenerName },
   }

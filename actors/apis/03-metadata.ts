@@ -61,7 +61,10 @@ const LISTENER_ERRORS_SINCE = 6
  * get that error: @platformatic/kafka asks the same broker again, until it gives up.
  */
 const FRANZ_GO = 'kgo'
-/** Its producer needs no epoch, and asks only every 5 s, also after that error. So a later request gets the guess. */
+/**
+ * Its producer needs no epoch, and asks only every 5 s, also after that error. It may have the client id of a consumer,
+ * so the error is given only for this long after a rejected Fetch.
+ */
 const DOUBT_MS = 4_000
 
 const topicList = longList(Metadata.response, 'topics', metadataTopic)
@@ -152,7 +155,7 @@ const viewForLeaving = (caller: Caller, host: BrokerHost): ClusterView & TopicsO
   throttleTimeMs: host.cutOff.throttleMs(caller),
   likelyLeader: host.cutOff.likelyLeader,
   showsDoubt:
-    caller.clientSoftwareName === FRANZ_GO && host.cutOff.rejectedForMs(caller) < DOUBT_MS,
+    caller.clientSoftwareName === FRANZ_GO && host.cutOff.sinceRejectedFetchMs(caller) < DOUBT_MS,
   get: () => undefined,
   begin: () => () => {},
 })

@@ -66,6 +66,8 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
   let isReplaced = false
   /** By address and client id. */
   const rejected = createVisits(ports)
+  /** Those of them whose Fetch was rejected. */
+  const consumers = createVisits(ports)
   /** By connection or member id. */
   const searches = createVisits(ports)
   const began = createTap<void>()
@@ -114,8 +116,10 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
     /** Whether this client, which asks for leaders or coordinators, must be told the likely ones. */
     redirects: (client: Client): boolean =>
       isActive() && rejected.has(keyOf(client)) && !hasFoundNobody(client.connectionId),
-    /** The time since the first rejection of this client. */
-    rejectedForMs: (client: Client): number => rejected.sinceFirstMs(keyOf(client)),
+    noteRejectedFetch: (client: Client): void => void consumers.add(keyOf(client)),
+    /** The time since the first rejected Fetch of this client. Infinite if there was none. */
+    sinceRejectedFetchMs: (client: Client): number =>
+      consumers.has(keyOf(client)) ? consumers.sinceFirstMs(keyOf(client)) : Infinity,
     /**
      * Java's client asks for metadata over an idle connection, so it would never learn the new leader epoch from
      * another broker. It avoids a broker that throttles it, so each search begins with a throttle. Once this
@@ -127,7 +131,8 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
       const isNews = ids.some((id) => !lostBrokers.includes(id)) || (isNowReplaced && !isReplaced)
       lostBrokers = ids
       isReplaced = isNowReplaced
-      if (isNews || ids.length === 0) for (const visits of [rejected, searches]) visits.clear()
+      if (isNews || ids.length === 0)
+        for (const visits of [rejected, consumers, searches]) visits.clear()
       if (isNews) endWaitingRequests()
     },
   }

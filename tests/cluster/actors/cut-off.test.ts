@@ -189,19 +189,35 @@ test('a rejected client is throttled, so that it asks another broker for metadat
   assert.ok(await isThrottled('a new connection'))
 })
 
-test('only franz-go gets a retriable error with a leader that is a guess', async () => {
-  await send('OffsetFetch', 7, about('shared', 'known'))
+test('only a consumer of franz-go gets a retriable error with a leader that is a guess', async () => {
   async function errors(clientSoftwareName: string, name: string) {
     const topics = [{ name, topicId: ZERO_UUID }]
     return errorsIn(await send('Metadata', 11, { topics }, { clientSoftwareName }))
   }
+  await send('InitProducerId', 4, {
+    ...about('shared', 'known'),
+    producerId: -1,
+    producerEpoch: -1,
+  })
+  assert.is(await errors('kgo', 'shared'), '')
+  const fetching = {
+    ...about('shared', 'known'),
+    replicaId: -1,
+    maxWaitMs: 0,
+    currentLeaderEpoch: -1,
+  }
+  assert.is(
+    errorsIn(
+      await send('Fetch', 11, { ...fetching, sessionId: 0, sessionEpoch: -1, fetchOffset: 0 }),
+    ),
+    'NOT_LEADER_OR_FOLLOWER',
+  )
   assert.is(await errors('kgo', 'shared'), 'REPLICA_NOT_AVAILABLE')
   assert.is(await errors('kgo', 'single'), '')
   assert.is(await errors('platformatic-kafka', 'shared'), '')
-  const ofProducer = () => errors('kgo', 'shared')
   await eventually(
-    'a producer, which asks late, gets the guess',
-    ofProducer,
+    'a producer with the same client id, which asks late, gets the guess',
+    () => errors('kgo', 'shared'),
     (found) => found === '',
   )
 })
