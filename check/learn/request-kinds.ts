@@ -7,6 +7,7 @@
  */
 import { fieldsIn } from '../output/expectations.ts'
 import type { OutputItem } from '../output/items.ts'
+import { isUnfinishedHttp } from '../run/error-responses.ts'
 import { BYTES_KEPT, type ProxyExchange } from '../run/exchanges.ts'
 
 export type ObservedRun = {
@@ -104,7 +105,10 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
   function sortOf(exchange: ProxyExchange): string | undefined {
     const own = ownSortOf(exchange)
     if (own === undefined || inBoth.has(own)) return own
-    return `${exchange.proxy} ${hasInput(exchange.request)} (any other)`
+    const { proxy, request } = exchange
+    // The rest of the request may still give it a sort of its own.
+    if (request.length < BYTES_KEPT && isUnfinishedHttp(request)) return undefined
+    return `${proxy} ${hasInput(request)} (any other)`
   }
   const inFirst = Map.groupBy(workIn(first), sortOf)
   const inSecond = Map.groupBy(workIn(second), sortOf)

@@ -32,6 +32,17 @@ const outOfMemory: ErrorResponse = {
   bytes: Buffer.from('-OOM command not allowed (injected by samsa check)\r\n'),
 }
 
+/** Whether more of an HTTP request must follow. */
+export function isUnfinishedHttp(request: string): boolean {
+  if (!REQUEST_LINE.test(request)) return false
+  const headEnd = request.indexOf('\r\n\r\n')
+  if (headEnd < 0) return true
+  const [head, body] = [request.slice(0, headEnd), request.slice(headEnd + 4)]
+  if (/^expect: *100-continue/im.test(head)) return false
+  if (/^transfer-encoding:.*chunked/im.test(head)) return !/(^|\r\n)0\r\n/.test(body)
+  return body.length < Number(/^content-length: *(\d+)/im.exec(head)?.[1] ?? 0)
+}
+
 /** @param before - the exchange before it. After `100 Continue`, that has the head of this request. */
 export function errorResponseTo(
   request: string,

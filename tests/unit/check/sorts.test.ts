@@ -36,6 +36,25 @@ test('batches get faults although their contents differ from run to run', () => 
   assert.is.not(ofBatch, seriesOf(exchangeOf('BEGIN')))
 })
 
+test('the head of an HTTP request does not count as a batch while its body is on the way', () => {
+  const post = (path: string, body: string) =>
+    `POST /${path} HTTP/1.1\r\ncontent-length: ${body.length}\r\n\r\n${body}`
+  const chunked = 'POST /charge HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nsum\r\n0\r\n\r\n'
+  const writes = [post('charge', 'sum'), chunked]
+  const { seriesOf } = learnSorts(
+    runOf(...writes, post('stats', 'Lamp Chair')),
+    runOf(...writes, post('stats', 'Lamp'), post('stats', 'Chair')),
+  )
+  const ofBatch = seriesOf(exchangeOf(post('stats', 'Chair Lamp')))
+  assert.ok(ofBatch)
+  for (const write of writes) {
+    const own = seriesOf(exchangeOf(write))
+    assert.ok(own && own !== ofBatch)
+    for (const end of [write.indexOf('\r\n'), write.indexOf('sum')])
+      assert.is(seriesOf(exchangeOf(write.slice(0, end))), undefined)
+  }
+})
+
 test('a request that one run did not need gets no faults, and is counted', () => {
   const { series, seriesOf, irregularSorts } = learnSorts(runOf('INSERT'), runOf('LOGIN', 'INSERT'))
   assert.equal([series.length, irregularSorts], [1, 1])
