@@ -124,13 +124,14 @@ const rejectingIndents =
     return parse(line, number)
   }
 
-/** Excel saves CSV in the code page of Windows. But lines may also be binary on purpose. */
+/** Excel saves CSV in the code page of Windows, and PowerShell appends UTF-16. But lines may also be binary on purpose. */
 function warningOfEncoding(parse: Parse): Parse {
   let hasWarned = false
   return (line, number) => {
-    if (!hasWarned && !isUtf8(line)) {
+    if (!hasWarned && (!isUtf8(line) || line.includes(0))) {
       hasWarned = true
-      warn(`line ${number} is not UTF-8, and is written as it is; if it is text, save it as UTF-8`)
+      const problem = isUtf8(line) ? 'has a zero byte' : 'is not UTF-8'
+      warn(`line ${number} ${problem}, and is written as it is; if it is text, save it as UTF-8`)
     }
     return parse(line, number)
   }

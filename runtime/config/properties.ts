@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { type Pair, parseLines } from 'dot-properties'
-import { decodeText, lossyText } from '../../util/decode-text.ts'
+import { decodeText } from '../../util/decode-text.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import type { Disk } from '../system/disk/disk.ts'
 import { misconfigured } from './config-error.ts'
@@ -25,7 +25,8 @@ const brokenEscape = /(?<!\\)(?:\\\\)*\\u(?![\da-f]{4})/i
 
 /** @param file - the name of the file in messages */
 export function propertiesOf(text: string, file: string): Property[] {
-  const unix = text.replace(/\r\n?/g, '\n')
+  // Files that were joined have a byte-order mark at each beginning.
+  const unix = text.replace(/(?:\r\n?|\n)\ufeff?/g, '\n')
   let line = 1
   let counted = 0
   const pairs = parseLines(unix, true).filter(isPair)
@@ -68,8 +69,6 @@ function propertyLinesOf(file: string, read: (file: string) => Buffer): Property
   } catch (error) {
     return misconfigured(`cannot read ${file}: ${errorMessage(error)}`)
   }
-  if (lossyText(bytes).includes('\0'))
-    misconfigured(`${file}: this is not a text file; give a property file in UTF-8`)
   let text: string
   try {
     text = decodeText(bytes, file, withoutCommentLines)

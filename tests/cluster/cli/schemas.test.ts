@@ -116,6 +116,13 @@ test('indented JSON is one record with a subject, and is rejected without one', 
   assert.is((await cluster.records('unjoined')).length, 1)
 })
 
+test('lines that PowerShell has appended in UTF-16 get a warning', async () => {
+  const file = join(dir, 'appended.txt')
+  writeFileSync(file, Buffer.concat([Buffer.from('one\r\n'), Buffer.from('two\r\n', 'utf16le')]))
+  const { errors } = await samsa(`produce appended -f ${file}`)
+  assert.match(errors.join('\n'), /^warning: line 2 has a zero byte[^\n]*UTF-8$/)
+})
+
 test('lines in the code page of Windows keep their bytes, with one warning', async () => {
   const file = join(dir, 'cities.csv')
   writeFileSync(file, 'Bern\r\nZürich\r\nGenève\r\n', 'latin1')

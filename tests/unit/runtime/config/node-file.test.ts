@@ -58,7 +58,7 @@ test('Latin-1 is accepted only in a comment, and UTF-16 only with its byte-order
   assert.throws(() => read(Buffer.from(node, 'latin1')), /server.properties:5: it is not UTF-8/)
   const continued = Buffer.from(node.replace('Zürich', 'a\\\r\n  #ü'), 'latin1')
   assert.throws(() => read(continued), /server.properties:6: it is not UTF-8/)
-  assert.throws(() => read(Buffer.from(node, 'utf16le')), /give a property file in UTF-8/)
+  assert.throws(() => read(Buffer.from(node, 'utf16le')), /server.properties:1: it is not UTF-8/)
   const escaped = Buffer.from(node.replace('ü', '\\u00fc'))
   assert.is(read(escaped).config.text('broker.rack'), 'Zürich')
   assert.equal(warnings(Buffer.from(`# Zürich\n${node.replace('ü', 'u')}`, 'latin1')), [])
@@ -112,8 +112,24 @@ test('a command-line option overrides the file, even if the file has an invalid 
   assert.equal(warnings, [])
 })
 
+test('a line that was appended in another encoding is rejected with its number', () => {
+  const utf16 = (text: string) => Buffer.from(text, 'utf16le')
+  for (const line of ['num.partitions=5\n', 'num.partitions=50\n']) {
+    for (const parts of [
+      [utf16(`\ufeff${node}`), Buffer.from(line)],
+      [Buffer.from(node), utf16(line)],
+    ])
+      assert.throws(() => read(Buffer.concat(parts)), /server.properties:6: .*UTF-8/)
+  }
+})
+
+test('joined files may each begin with a byte-order mark', () => {
+  const { config, warnings } = read(`\ufeff${node}\ufeff# more\n\ufeffnum.partitions=5\n`)
+  assert.equal([config.int('num.partitions'), warnings], [5, []])
+})
+
 test('a binary file is rejected', () => {
-  assert.match(rejected('\0\0\x01\x02\0\0abc'), 'server.properties: this is not a text file')
+  assert.match(rejected('\0\0\x01\x02\0\0abc'), 'server.properties:1: it is not UTF-8')
   assert.match(rejected(''), 'node.id')
 })
 
