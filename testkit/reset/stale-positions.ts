@@ -49,8 +49,9 @@ export function stalePositions(
   }
 
   function accept(reader: Reader, topic: string, partition: number, offset: number): void {
-    if (reader.current.size < TOPICS_MAX)
-      reader.current.getOrInsertComputed(topic, () => new Map()).set(partition, offset)
+    const { current } = reader
+    if (current.size < TOPICS_MAX)
+      current.set(topic, (current.get(topic) ?? new Map()).set(partition, offset))
     if (reader.stale.size > 0) forget(reader, topic, partition)
   }
 

@@ -46,7 +46,8 @@ const counts = new WeakMap<ObservedNode['history'], ReturnType<typeof createRequ
 
 function createRecording(observed: ObservedNode) {
   const { clock, history } = observed
-  const tallies = counts.getOrInsertComputed(history, () => createRequestCounts(clock))
+  const tallies = counts.get(history) ?? createRequestCounts(clock)
+  counts.set(history, tallies)
   const watched = createBudget(clock, rates.watched)
   const unwatched = createBudget(clock, rates.unwatched)
   const hits = new WeakMap<Caller, Hit>()
