@@ -45,7 +45,7 @@ const FRAMES_MAX = 16
 
 let decompressFrame: DecompressFrame | undefined
 
-/** Node ignores everything after the first frame, and accepts a truncated frame as complete. */
+/** Takes the frames one by one, because each must have a window that Java's consumers accept. */
 function decompressFrames(packed: Buffer, maxBytes: number): Buffer {
   const frames = framesOf(packed)
   if (frames.length > FRAMES_MAX) return decompressUnchecked(packed, maxBytes)
