@@ -108,7 +108,7 @@ function openAfterExit(path: string): number | string {
   return UNNAMED
 }
 
-/** Since 0.2 the file names a host, and its holder keeps it open, which blocks others on Windows. */
+/** A holder that names its host keeps the file open, which blocks others on Windows. */
 const mayLiveWithoutLock = (named: Holder | undefined): boolean =>
   named !== undefined &&
   named.hasKernelLock !== true &&
@@ -212,8 +212,8 @@ function holderOf(path: string, fd: number, content: string): string | undefined
 }
 
 /**
- * Whether the running process that the file names uses neither this file nor this directory. Before
- * version 0.2, a holder named no host and did not keep the file open.
+ * Whether the running process that the file names uses neither this file nor this directory. A holder
+ * that names no host does not keep the file open, so its open files prove nothing.
  */
 function isCopy(path: string, fd: number, { pid, host }: Holder): boolean {
   const open = host === undefined ? undefined : openFilesOf(pid)
