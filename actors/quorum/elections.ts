@@ -262,8 +262,8 @@ export function createElections(replica: RaftReplica): QuorumElections {
     const { error, partition } = observeResponse(replica, voter.id, response)
     rejected('Vote', voter.id, error)
     if (partition === undefined || error !== 'NONE') return error === 'FENCED_LEADER_EPOCH'
-    // A candidate counts its own vote, so a new voter accepts pre-votes only if it would support itself.
-    const granted = partition.voteGranted && (!preVote || supportsItself(replica, epoch))
+    // A candidate counts its own vote, so a new voter accepts votes only if it would support itself.
+    const granted = partition.voteGranted && supportsItself(replica, preVote ? epoch : epoch - 1)
     replica.send({ type: 'VoteResponse', from: voter, epoch, preVote, granted })
     return true
   }

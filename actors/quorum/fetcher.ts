@@ -24,7 +24,7 @@ import {
   withoutReplicaId,
 } from './fetch-wire.ts'
 import type { ReadAhead } from './read-ahead.ts'
-import type { RaftReplica } from './replica.ts'
+import type { RaftReplica, VoterRestrictions } from './replica.ts'
 import { hasSameLog } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
@@ -47,8 +47,8 @@ type Following = {
   isCurrent(): boolean
   /** The error code of the last response, so that a repeated error is logged only once. */
   errorCode?: number
-  /** The log has reached a high watermark that does not rely on a former disk of this voter. */
-  hasCaughtUp?: boolean
+  /** The restrictions under which the log has reached a high watermark that relies on no other disk of this voter. */
+  caughtUp?: VoterRestrictions | undefined
 }
 
 type Listeners = {
@@ -125,10 +125,11 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     if (!isSame || !isCurrent()) return 'failed'
     replica.changedVoters = undefined
   }
-  const mayCount = replica.newVoter === undefined || (await replica.newVoter.confirmsEpoch(epoch))
+  const { newVoter } = replica
+  const mayCount = newVoter === undefined || (await newVoter.confirmsEpoch(epoch))
   const isDurable = await becomesDurable(following)
   if (!isCurrent()) return 'failed'
-  if (following.hasCaughtUp) replica.newVoter?.release()
+  following.caughtUp?.release()
   if (isDurable && replica.role().context.isSuspect && !log.isSuspect())
     replica.send({ type: 'refetched' })
   // Keep the long poll short, so that a leader without new records does not look like a silent one.
@@ -169,14 +170,14 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     listeners.readAhead.start()
     return 'failed'
   }
-  return applyResponse(following, partition, listeners, request === own)
+  return applyResponse(following, partition, listeners, request === own ? newVoter : undefined)
 }
 
 async function applyResponse(
   following: Following,
   partition: RaftFetchPartition,
   { updateVoter, readAhead }: Listeners,
-  wasCounted: boolean,
+  countedUnder: VoterRestrictions | undefined,
 ): Promise<Outcome> {
   const { replica, leaderId, epoch, isCurrent } = following
   const { log, logger } = replica
@@ -214,7 +215,8 @@ async function applyResponse(
   }
   replica.send({ type: 'fetched', epoch })
   readAhead.stop()
-  following.hasCaughtUp = wasCounted && highWatermark >= 0 && highWatermark <= log.endOffset()
+  const hasCaughtUp = highWatermark >= 0 && highWatermark <= log.endOffset()
+  following.caughtUp = hasCaughtUp ? countedUnder : undefined
   replica.raiseHighWatermark(committedHere(replica, highWatermark))
   updateVoter({ leaderId, epoch, highWatermark })
   return 'again'

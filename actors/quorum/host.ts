@@ -24,7 +24,7 @@ import { createRaftFetcher } from './fetcher.ts'
 import { createLeaderRole } from './leader-role.ts'
 import { watchLeader } from './leader-watch.ts'
 import { createMetadataLog, type MetadataLog } from './metadata-log.ts'
-import { restrictNewVoter } from './new-voter.ts'
+import { restrictAfterStandIn, restrictNewVoter } from './new-voter.ts'
 import { createPersistedState, type PersistedState } from './persisted-state.ts'
 import { createReadAhead } from './read-ahead.ts'
 import {
@@ -308,9 +308,10 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       if (status.phase !== 'new') return
       const snapshot = log.latestSnapshot()
       if (snapshot !== undefined && snapshot.offset > 0) status.highWatermark = snapshot.offset
-      replica.newVoter = restrictNewVoter(replica, options.store)
+      restrictNewVoter(replica, options.store)
       const input = restoredInput(replica, parts.persisted, options.random)
       status.phase = 'running'
+      restrictAfterStandIn(replica, options.store)
       chart.start(input)
       watch?.start()
       delivery.deliver()

@@ -10,6 +10,7 @@
  * - Its fetches count only after enough voters have confirmed that its leader is not outdated.
  *
  * The restrictions end when it has the committed records, or takes part in the first election of a cluster.
+ * They begin again if a second process has acted as this voter, because that one's disk is as good as lost.
  */
 import { includes, isSame, majorityOf } from '../../machines/quorum/votes.ts'
 import { warnLimited } from '../../util/warnings.ts'
@@ -29,24 +30,48 @@ const QUIET_MS = 5_000
 const WAITING =
   'this controller has a new disk, so it votes only when all other controllers run: one of them may have the only ' +
   'copy of some metadata. Start them. To vote without them, remove samsa-new-voter from __cluster_metadata-0 of ' +
-  'this node, and restart it. That is safe if this controller has never had another disk. Otherwise it gives up ' +
-  'that metadata, so do it only if the others are lost for good'
+  'this node, and restart it. That is safe if no other disk has ever been used with this node id. Otherwise it ' +
+  'gives up that metadata, so do it only if the others are lost for good'
 
 const FOUNDING =
   'a majority of the controllers have empty disks, and begin a new cluster. If this cluster has run before, stop ' +
   'them before you start a node that has its data, and follow the runbook "A lost majority"'
 
-/** Call it before the first `quorum-state` is written. @returns undefined if the voter is not restricted */
-export function restrictNewVoter(
-  replica: RaftReplica,
-  store: QuorumStore,
-): VoterRestrictions | undefined {
-  const { self, log, clock, logger, voterSets } = replica
-  const others = () => currentVoters(replica).filter((voter) => !isSame(voter, self))
-  const isStatic = voterSets.kraftVersion() === 0 && includes(currentVoters(replica), self)
-  if (isStatic && others().length > 0 && store.readState() === undefined) store.setNewVoter(true)
-  if (!store.isNewVoter()) return undefined
+const STOOD_IN =
+  'another process with this node id has voted or acknowledged metadata in the name of this controller. Until ' +
+  'this one has caught up, it votes only when all other controllers run, as if it had a new disk'
 
+const otherVoters = (replica: RaftReplica) =>
+  currentVoters(replica).filter((voter) => !isSame(voter, replica.self))
+
+const isOneOfSeveralVoters = (replica: RaftReplica): boolean =>
+  includes(currentVoters(replica), replica.self) && otherVoters(replica).length > 0
+
+/** Call it before the first `quorum-state` is written. */
+export function restrictNewVoter(replica: RaftReplica, store: QuorumStore): void {
+  const isStatic = replica.voterSets.kraftVersion() === 0 && isOneOfSeveralVoters(replica)
+  if (isStatic && store.readState() === undefined) store.setNewVoter(true)
+  if (store.isNewVoter()) replica.newVoter = createRestrictions(replica, store)
+}
+
+/** Call it when the replica runs. */
+export function restrictAfterStandIn(replica: RaftReplica, store: QuorumStore): void {
+  replica.link.standIns?.listen(() =>
+    replica.spawn(async () => {
+      if (!replica.running() || !isOneOfSeveralVoters(replica)) return
+      warnLimited({ log: replica.logger, clock: replica.clock }, {}, STOOD_IN)
+      store.setNewVoter(true)
+      replica.newVoter = createRestrictions(replica, store)
+      // The other process may have helped to elect a successor.
+      const { state, context } = replica.role()
+      if (state === 'leader') replica.send({ type: 'resign', epoch: context.epoch })
+    }),
+  )
+}
+
+function createRestrictions(replica: RaftReplica, store: QuorumStore): VoterRestrictions {
+  const { log, clock, logger, link } = replica
+  const others = () => otherVoters(replica)
   /** The latest request of each voter since this start. */
   const requests = new Map<number, VoteRequest>()
   let waitingSince: number | undefined
@@ -81,21 +106,29 @@ export function restrictNewVoter(
   }
 
   function release(): void {
-    if (log.durableEndOffset() < log.endOffset()) return
+    if (replica.newVoter !== restrictions || log.durableEndOffset() < log.endOffset()) return
     store.setNewVoter(false)
     replica.newVoter = undefined
   }
 
-  return {
-    supports,
-    confirmsEpoch,
+  /** Notes that this process may now act as the voter. */
+  function noting(mayAct: boolean): boolean {
+    if (mayAct && isOneOfSeveralVoters(replica)) link.standIns?.begin()
+    return mayAct
+  }
+
+  const restrictions: VoterRestrictions = {
+    supports: (candidate) => noting(supports(candidate)),
+    confirmsEpoch: (epoch) => confirmsEpoch(epoch).then(noting),
     release,
     requested(request) {
       requests.set(request.replicaId, request)
       // This candidate has the pre-votes of a majority, so the logs of a majority are empty.
       if (request.preVote || !seemsNewCluster()) return
       logger.info({ candidateId: request.replicaId }, FOUNDING)
+      noting(true)
       release()
     },
   }
+  return restrictions
 }

@@ -18,6 +18,9 @@ import {
 import { invariant } from '../../util/invariant.ts'
 import type { ReplicaKey, Voter } from './types.ts'
 
+/** No fetch is under way for so long. A later one shows that its process runs, beside a second one with its key. */
+const LATE_MS = 10_000
+
 export type ObservedFetch = {
   replica: ReplicaKey
   /**
@@ -110,8 +113,8 @@ function reachedByMajority(endOffsets: number[], majority: number): number {
 
 export function createReplicaStates(self: ReplicaKey, epochStartOffset: number): ReplicaStates {
   const states = new Map<string, ReplicaState>()
-  /** Incarnations that were replaced by a restart. Their late fetches are ignored. */
-  const retired = new Set<string>()
+  /** Incarnations that were replaced by a restart, with the time until which their late fetches are ignored. */
+  const retired = new Map<string, number>()
   let fetchedReplicas: ReplicaKey[] = [self]
 
   const stateOf = (replica: ReplicaKey): ReplicaState | undefined =>
@@ -132,11 +135,12 @@ export function createReplicaStates(self: ReplicaKey, epochStartOffset: number):
   return {
     fetched(seen) {
       const { replica, incarnationId, offset, isValid, leaderEndOffset, nowMs, wallMs } = seen
-      if (incarnationId !== undefined && retired.has(incarnationId)) return undefined
+      if (incarnationId !== undefined && nowMs < (retired.get(incarnationId) ?? -Infinity))
+        return undefined
       const last = states.get(keyOf(replica))
       invariant(leaderEndOffset >= (last?.leaderEndAtFetch ?? 0), "R6: a leader's log only grows")
       const former = incarnationId === undefined ? undefined : last?.incarnationId
-      if (former !== undefined && former !== incarnationId) retired.add(former)
+      if (former !== undefined && former !== incarnationId) retired.set(former, nowMs + LATE_MS)
       // If the replica has lost records in a restart, forget what it had acknowledged before.
       const before = isIntact(last, seen) ? last : undefined
       const acknowledged = isValid && offset !== undefined ? offset : 0

@@ -88,6 +88,14 @@ export type Probes = {
   onChange(listener: (up: boolean) => void): void
 }
 
+/** Over NATS, a second process with the id of a voter can vote and acknowledge in its name (R23). */
+export type StandIns = {
+  /** This process acts as the voter, although its disk is new. Any other process with its id is told so. */
+  begin(): void
+  /** Sets the one function that is called when another process has acted as this voter. */
+  listen(listener: () => void): void
+}
+
 /**
  * Returns the `self` of another link in this process, if messages to it have no delay and nobody observes
  * them. The caller may then call that node directly.
@@ -178,6 +186,7 @@ export type Link = {
   contactWith?(nodeId: number): { way: 'nats' | 'tcp'; answeredAt: number | undefined }
   reachesAtOnce?: ReachesAtOnce | undefined
   natsStatus?: (() => NatsStatus) | undefined
+  standIns?: StandIns | undefined
   /** Sets the one function that sees every `call`. */
   watchCalls(watch: WatchCall): void
   isUp(): boolean

@@ -39,6 +39,7 @@ export function linkOver(bus: Bus): Link {
     inboxes: bus,
     reachesAtOnce: bus.reachesAtOnce,
     natsStatus: bus.natsStatus,
+    standIns: bus.standIns,
     connect: () => bus.connect(),
     call(api, highest, to, given, options) {
       const common = forAnyRelease(api, highest, given)

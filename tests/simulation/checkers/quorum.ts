@@ -7,6 +7,7 @@ import type { Controller } from '../../../actors/controller/controller.ts'
 import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
 import type { LeaderState } from '../../../actors/quorum/leader-state.ts'
+import type { RaftReplica } from '../../../actors/quorum/replica.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import { unknownDirectory } from '../../../machines/quorum/votes.ts'
 import type { NodeParts } from '../../../runtime/observe/sources/node-parts.ts'
@@ -29,6 +30,8 @@ export type Vote = {
 
 const campaigns = new Set(['prospective', 'candidate', 'leader'])
 const isSame = (a: Entry, b: Entry) => a.crc === b.crc && a.epoch === b.epoch
+const holds = ({ log }: RaftReplica, { last, epoch }: Entry) =>
+  log.durableEndOffset() > last && log.position(last + 1, epoch).kind === 'valid'
 
 export type QuorumChecker = {
   /** After each step, with the nodes that it may have changed. */
@@ -288,7 +291,7 @@ export function checkQuorum(
     for (const entry of entries.slice(from)) {
       if (entry.last >= highWatermark) continue
       const holders = voters.filter(({ id, directoryId }) => {
-        // Each disk of a static voter counts.
+        // Each disk of a static voter counts, also that of a second process with its id (R23).
         const isStatic = directoryId === unknownDirectory
         for (const [key, entries] of heldOnce) {
           const isOwn = isStatic
@@ -297,6 +300,8 @@ export function checkQuorum(
           const once = isOwn ? entries.get(entry.base) : undefined
           if (once !== undefined && isSame(once, entry)) return true
         }
+        const { duplicateReplicas } = cluster.node(id)
+        if (isStatic && duplicateReplicas.some((replica) => holds(replica, entry))) return true
         if (!isStatic && cluster.node(id).directoryId !== directoryId) return false
         const held = logs.entryAt(id, METADATA, entry.base)
         if (held === undefined) return (logs.view(id, METADATA)?.entries[0]?.base ?? 0) > entry.base

@@ -152,6 +152,7 @@ export function createSecondProcesses(ports: Ports) {
       },
       observe(parts) {
         namesake.parts = parts
+        beside.duplicateReplicas.push(parts.quorum.rpc.replica)
       },
     }).then((started) => {
       if (life.isOver()) return started.kill()

@@ -39,6 +39,12 @@ export const quorumMutants: Mutant[] = [
     run: { scenario: 'new-disk-meets-a-deposed-leader' },
   },
   {
+    name: 'a voter trusts its disk after a second process has stood in for it',
+    rules: ['R23', 'R7'],
+    patches: instead('actors/quorum/new-voter.ts', 'restrictAfterStandIn', '() => {}'),
+    run: { scenario: 'second-process-stands-in' },
+  },
+  {
     name: 'the metadata log rolls before it is flushed',
     rules: ['R24'],
     patches: instead('runtime/storage/log/roll.ts', 'awaitsFlush', '() => false'),

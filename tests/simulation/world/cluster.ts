@@ -150,6 +150,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       isStricken: false,
       refused: undefined,
       duplicates: new Set(),
+      duplicateReplicas: [],
       endedBy: undefined,
       isStopping: false,
       isSuspect: false,

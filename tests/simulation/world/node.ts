@@ -1,5 +1,7 @@
 /** A machine of the simulated cluster, and the node that runs on it. */
+
 import type { Clock } from '../../../actors/ports/clock.ts'
+import type { RaftReplica } from '../../../actors/quorum/replica.ts'
 import type { RunningNode } from '../../../runtime/node/node.ts'
 import type { NodeParts } from '../../../runtime/observe/sources/node-parts.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'
@@ -48,6 +50,8 @@ export type SimNode = {
   mayRefuse?: ((why: unknown) => void) | undefined
   /** Ends the other processes with the same node id. */
   readonly duplicates: Set<() => void>
+  /** The quorum replicas of those processes, and of the ones that have ended. */
+  readonly duplicateReplicas: RaftReplica[]
   /** The error of the latest life that ended by itself. */
   endedBy: unknown
   /** The node was asked to stop in this life, so it asks to be fenced. */

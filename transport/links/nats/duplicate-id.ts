@@ -5,9 +5,12 @@
  *
  * Only a response proves that the other process is alive. A process that was suspended for longer than a
  * broker session may have been replaced, so its age restarts at 0.
+ *
+ * While the two cannot reach each other, the younger one may stand in for the older one as a voter. It then
+ * halts only after it has told the older one, whose disk lacks what was acknowledged in its name (R23).
  */
 import type { LinkClock, Timer } from '../../../util/timers.ts'
-import type { Endpoint } from '../link.ts'
+import type { Endpoint, StandIns } from '../link.ts'
 
 const CHECK_EVERY_MS = 1_000
 /** The default of broker.session.timeout.ms. */
@@ -28,17 +31,22 @@ type Ports = {
   sessionMs?: number | undefined
   /** Queries another process with this id. Rejects if none responds in time. */
   ask(timeoutMs: number): Promise<AgeResponse>
+  /** Tells that process that this one has stood in for it. Rejects if it does not respond in time. */
+  tell(other: Endpoint, timeoutMs: number): Promise<unknown>
   /** Called once, if an older process has the same id. */
   onOlderProcess(older: Endpoint): void
 }
 
 export function watchDuplicateId(ports: Ports) {
-  const { self, clock, ask, onOlderProcess, sessionMs = SESSION_MS } = ports
+  const { self, clock, ask, tell, onOlderProcess, sessionMs = SESSION_MS } = ports
   // The normal pause between two checks must not count as a suspension.
   const stillMsMax = Math.max(sessionMs, 2 * CHECK_EVERY_MS)
   let startedAt = clock.monotonic()
   let checkedAt = startedAt
   let timer: Timer | undefined
+  let hasStoodIn = false
+  let wasTold = false
+  let onTold = () => {}
 
   function ageMs(): number {
     const now = clock.monotonic()
@@ -57,14 +65,27 @@ export function watchDuplicateId(ports: Ports) {
     ageMs()
     checkedAt = clock.monotonic()
     timer = clock.setTimeout(check, CHECK_EVERY_MS)
+    compare()
+  }
+
+  function compare(): void {
+    if (timer === undefined) return
     ask(CHECK_EVERY_MS).then(
       (other) => {
-        if (timer === undefined || !isOlder(other)) return
-        stop()
-        onOlderProcess(other.from)
+        if (!isOlder(other)) return
+        const halt = () => haltFor(other.from)
+        // If the other process does not get the message, the next check repeats it.
+        if (hasStoodIn) tell(other.from, CHECK_EVERY_MS).then(halt, () => {})
+        else halt()
       },
       () => {},
     )
+  }
+
+  function haltFor(older: Endpoint): void {
+    if (timer === undefined) return
+    stop()
+    onOlderProcess(older)
   }
 
   function stop(): void {
@@ -72,11 +93,32 @@ export function watchDuplicateId(ports: Ports) {
     timer = undefined
   }
 
+  const standIns: StandIns = {
+    begin() {
+      hasStoodIn = true
+    },
+    listen(listener) {
+      onTold = listener
+      if (wasTold) listener()
+    },
+  }
+
   return {
     start: check,
     stop,
-    /** The response to another process with this id. */
-    age(): Buffer[] {
+    /** Call it after a reconnect, because an election may begin before the next check. */
+    compare,
+    standIns,
+    /** Another process with this id has stood in for this one. */
+    told(): void {
+      wasTold = true
+      onTold()
+    },
+    /** The response to a query. */
+    age(from: Endpoint): Buffer[] {
+      // The other process may be about to vote, so it is told before the ages are compared.
+      if (hasStoodIn && from.nodeId === self.nodeId)
+        tell(from, CHECK_EVERY_MS).then(compare, () => {})
       const age = Buffer.alloc(AGE_BYTES)
       age.writeDoubleBE(ageMs())
       return [age]

@@ -48,6 +48,7 @@ export type NatsLinkOptions = {
 }
 
 const CLOCK_TIMEOUT_MS = 1_000
+const STOOD_IN = Buffer.from('stood in')
 const laneNames: Lane[] = ['control', 'bulk']
 const nothing = () => {}
 
@@ -207,10 +208,14 @@ function watchPeers(options: NatsLinkOptions, wire: NatsWire, lanes: Lanes) {
 }
 
 /** Asks the other processes with this node's id for their age. */
-function watchOwnId(options: NatsLinkOptions, { control }: Lanes) {
-  const { self, clock, sessionMs, onOlderProcess = nothing } = options
+function watchOwnId(options: NatsLinkOptions, { control, onChange }: Lanes) {
+  const { clusterId, self, clock, sessionMs, onOlderProcess = nothing } = options
   const ask = (timeoutMs: number) => control.askForAge(self.nodeId, timeoutMs)
-  return watchDuplicateId({ self, clock, ask, onOlderProcess, sessionMs })
+  const tell = (other: Endpoint, timeoutMs: number) =>
+    control.ask(sameNodeId(clusterId, self.nodeId), other, [STOOD_IN], timeoutMs)
+  const watch = watchDuplicateId({ self, clock, ask, tell, onOlderProcess, sessionMs })
+  onChange((isUp) => isUp && watch.compare())
+  return watch
 }
 
 /** @throws AddressError */
@@ -231,6 +236,7 @@ export function natsLink(options: NatsLinkOptions): Bus {
     self,
     dropped: lanes.shared.dropped,
     reconnectMs: RECONNECT_MS,
+    standIns: duplicateId.standIns,
     async connect() {
       if (state !== 'new') throw new LinkError('closed', 'this link was connected before')
       state = 'open'
@@ -239,9 +245,10 @@ export function natsLink(options: NatsLinkOptions): Bus {
         'alive',
         () => [],
       )
-      lanes.control.serve(sameNodeId(clusterId, self.nodeId), 'namesakes', (message) =>
-        message.length > 0 && versions ? versions() : duplicateId.age(),
-      )
+      lanes.control.serve(sameNodeId(clusterId, self.nodeId), 'namesakes', (message, from) => {
+        if (from.nodeId === self.nodeId && STOOD_IN.equals(message)) duplicateId.told()
+        return message.length > 0 && versions ? versions() : duplicateId.age(from)
+      })
       await Promise.all(laneNames.map((lane) => lanes[lane].connect()))
       if ((state as string) !== 'open') return
       duplicateId.start()

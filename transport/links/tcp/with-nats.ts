@@ -86,6 +86,7 @@ export function natsAndTcpLink(ports: Ports): Link {
     dropped: bus.dropped,
     inboxes: bus,
     natsStatus: bus.natsStatus,
+    standIns: bus.standIns,
     connect() {
       const connected = bus.connect().catch((why: unknown) => {
         if (!isClosed) ports.onRejected(why)

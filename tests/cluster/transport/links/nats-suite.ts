@@ -176,6 +176,29 @@ export function natsSuite(maxPayload: number): () => void {
     assert.equal(stopped, [`younger by ${elder.self.incarnationId}`])
   })
 
+  test('a process that has stood in for a voter tells it so, and then stops', async () => {
+    const events: string[] = []
+    const link = (name: string) => {
+      const made = linkToNats({
+        clusterId,
+        self: { nodeId: 1, incarnationId: uuid() },
+        clock: systemClock,
+        nats: { servers: [server.url] },
+        onOlderProcess: () => events.push(`${name} stops`),
+      })
+      made.standIns!.listen(() => events.push(`${name} is told`))
+      links.push(made)
+      return made
+    }
+    await connected(link('elder'))
+    await sleep(500)
+    const younger = link('younger')
+    younger.standIns!.begin()
+    await connected(younger)
+    await until(() => events.includes('younger stops'))
+    assert.equal([...new Set(events)], ['elder is told', 'younger stops'])
+  })
+
   test('a vote does not wait for a bulk transfer', async () => {
     const a = network.link(1)
     const b = network.link(2)

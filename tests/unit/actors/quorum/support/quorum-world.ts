@@ -10,7 +10,7 @@ import type { QuorumConfig } from '../../../../../actors/quorum/replica.ts'
 import type { Voter } from '../../../../../actors/quorum/types.ts'
 import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
-import type { Link } from '../../../../../transport/links/link.ts'
+import type { Link, StandIns } from '../../../../../transport/links/link.ts'
 import { linkOver } from '../../../../../transport/links/rpc.ts'
 import { ApiVersions } from '../../../../../transport/messages/18-api-versions.ts'
 import { encoder } from '../../../../../transport/protocol/codec.ts'
@@ -109,6 +109,7 @@ export type WorldOptions = {
   config?: Partial<QuorumConfig>
   check?: (world: World) => void
   logger?: Logger
+  standIns?: (id: number) => StandIns
 }
 
 const withOlderVoters = (link: Link, older: number[] = []): Link => ({
@@ -188,7 +189,10 @@ export function quorumWorld(options: WorldOptions): World {
         store: of.disk.store,
         log: of.disk.log,
         link: withOlderVoters(
-          withOlderAddVoter(linkOver(link), options.addVoterVersionMax),
+          withOlderAddVoter(
+            { ...linkOver(link), standIns: options.standIns?.(id) },
+            options.addVoterVersionMax,
+          ),
           options.withoutPreVotes,
         ),
         clock: { ...clock, now: () => clock.now() + (options.aheadMs?.() ?? 0) },
