@@ -44,10 +44,6 @@ function repeated(properties: readonly Property[]): string[] {
 export function nodeConfigOf(file: string, overrides: Record<string, string> = {}): NodeConfig {
   const all = readPropertyLines(file)
   const properties = all.filter((each) => !Object.hasOwn(overrides, each.name) && !isStray(each))
-  // A line of UTF-8 at the end of a file of UTF-16 is read as one such word. It may turn a protection on.
-  const garbled = all.find((each) => isStray(each) && /^\P{ASCII}+$/u.test(each.name))
-  if (garbled)
-    misconfigured(`${file}:${garbled.line}: it is no property; save the whole file as UTF-8`)
   const stray = all
     .filter(isStray)
     .map(

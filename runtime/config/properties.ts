@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { type Pair, parseLines } from 'dot-properties'
-import { decodeText } from '../../util/decode-text.ts'
+import { decodeText, markedEncoding } from '../../util/decode-text.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import type { Disk } from '../system/disk/disk.ts'
 import { misconfigured } from './config-error.ts'
@@ -75,8 +75,16 @@ function propertyLinesOf(file: string, read: (file: string) => Buffer): Property
   } catch (error) {
     return misconfigured(errorMessage(error))
   }
-  return propertiesOf(text, file)
+  const properties = propertiesOf(text, file)
+  const garbled = markedEncoding(bytes)?.startsWith('utf-16') && properties.find(isAppendedUtf8)
+  if (garbled)
+    misconfigured(`${file}:${garbled.line}: it is no property; save the whole file as UTF-8`)
+  return properties
 }
+
+/** UTF-8 at the end of a file of UTF-16 is read as one foreign word. It may have turned a protection on. */
+const isAppendedUtf8 = ({ name, value }: Property): boolean =>
+  value === '' && /^\P{ASCII}+$/u.test(name)
 
 /** @throws ConfigError that names the file */
 export const readProperties = (file: string): Map<string, string> =>

@@ -123,6 +123,11 @@ test('a line that was appended in another encoding is rejected with its number',
   }
 })
 
+test('a line of box-drawing characters is only a stray line in a file of UTF-8', () => {
+  const { warnings } = read(`${node}────\n`)
+  assert.match(warnings.join(), 'server.properties:6: this line has no value')
+})
+
 test('joined files may each begin with a byte-order mark', () => {
   const { config, warnings } = read(`\ufeff${node}\ufeff# more\n\ufeffnum.partitions=5\n`)
   assert.equal([config.int('num.partitions'), warnings], [5, []])
