@@ -117,7 +117,7 @@ async function inferPreVote(replica: RaftReplica, voter: ReplicaKey, epoch: numb
   if (partition === undefined || partition.currentLeader.leaderEpoch < 0) return
   const { leaderId, leaderEpoch } = partition.currentLeader
   replica.send({ type: 'learned', leaderId, epoch: leaderEpoch, fromId: voter.id })
-  const granted = leaderId < 0 || leaderEpoch < epoch
+  const granted = (leaderId < 0 || leaderEpoch < epoch) && supportsItself(replica, epoch)
   replica.send({ type: 'VoteResponse', from: voter, epoch, preVote: true, granted })
 }
 

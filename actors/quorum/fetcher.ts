@@ -135,7 +135,9 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   // Keep the long poll short, so that a leader without new records does not look like a silent one.
   const maxWaitMs = Math.min(FETCH_MAX_WAIT_MS, Math.floor(config.fetchTimeoutMs / 2))
   const own = fetchRequest(replica, { epoch, maxWaitMs })
-  const request = isDurable && mayCount ? own : withoutReplicaId(own)
+  // The voter may have been restricted meanwhile.
+  const isCounted = isDurable && mayCount && (replica.newVoter ?? newVoter) === newVoter
+  const request = isCounted ? own : withoutReplicaId(own)
   // Give up on a response well before the fetch timeout, so that one lost response does not cause an
   // election.
   const attemptTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
@@ -170,7 +172,7 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     listeners.readAhead.start()
     return 'failed'
   }
-  return applyResponse(following, partition, listeners, request === own ? newVoter : undefined)
+  return applyResponse(following, partition, listeners, isCounted ? newVoter : undefined)
 }
 
 async function applyResponse(

@@ -24,7 +24,7 @@ import { createRaftFetcher } from './fetcher.ts'
 import { createLeaderRole } from './leader-role.ts'
 import { watchLeader } from './leader-watch.ts'
 import { createMetadataLog, type MetadataLog } from './metadata-log.ts'
-import { restrictAfterStandIn, restrictNewVoter } from './new-voter.ts'
+import { restrictNewVoter } from './new-voter.ts'
 import { createPersistedState, type PersistedState } from './persisted-state.ts'
 import { createReadAhead } from './read-ahead.ts'
 import {
@@ -38,6 +38,7 @@ import {
 } from './replica.ts'
 import type { QuorumRpc } from './rpc.ts'
 import { hasForeignLeader } from './same-log.ts'
+import { createStandIn } from './stand-in.ts'
 import type { Quorum, QuorumEndpoint, ReplicaKey } from './types.ts'
 import { createVoterSets, type StaticVoter } from './voter-sets.ts'
 import { createSnapshotter } from './write-snapshot.ts'
@@ -279,6 +280,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
   const parts = assemble(options, status, steps)
   const { replica, delivery, leader, chart, watch, abandon } = parts
   const { clusterId, self, log } = replica
+  replica.link.setStandIn?.(createStandIn(replica, options.store, () => status.phase === 'new'))
 
   function leaderAndEpoch() {
     const own = chart.hasStarted() ? advertisedLeader(replica) : { leaderId: -1, epoch: 0 }
@@ -308,10 +310,9 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       if (status.phase !== 'new') return
       const snapshot = log.latestSnapshot()
       if (snapshot !== undefined && snapshot.offset > 0) status.highWatermark = snapshot.offset
-      restrictNewVoter(replica, options.store)
+      replica.newVoter = restrictNewVoter(replica, options.store)
       const input = restoredInput(replica, parts.persisted, options.random)
       status.phase = 'running'
-      restrictAfterStandIn(replica, options.store)
       chart.start(input)
       watch?.start()
       delivery.deliver()

@@ -10,7 +10,6 @@
  * - Its fetches count only after enough voters have confirmed that its leader is not outdated.
  *
  * The restrictions end when it has the committed records, or takes part in the first election of a cluster.
- * They begin again if a second process has acted as this voter, because that one's disk is as good as lost.
  */
 import { includes, isSame, majorityOf } from '../../machines/quorum/votes.ts'
 import { warnLimited } from '../../util/warnings.ts'
@@ -19,6 +18,7 @@ import { findLeaderAt } from './elections.ts'
 import { isAtLeast } from './positions.ts'
 import {
   currentVoters,
+  type Promised,
   type RaftReplica,
   type VoteRequest,
   type VoterRestrictions,
@@ -37,40 +37,31 @@ const FOUNDING =
   'a majority of the controllers have empty disks, and begin a new cluster. If this cluster has run before, stop ' +
   'them before you start a node that has its data, and follow the runbook "A lost majority"'
 
-const STOOD_IN =
-  'another process with this node id has voted or acknowledged metadata in the name of this controller. Until ' +
-  'this one has caught up, it votes only when all other controllers run, as if it had a new disk'
-
 const otherVoters = (replica: RaftReplica) =>
   currentVoters(replica).filter((voter) => !isSame(voter, replica.self))
 
-const isOneOfSeveralVoters = (replica: RaftReplica): boolean =>
-  includes(currentVoters(replica), replica.self) && otherVoters(replica).length > 0
+export const hasReached = ({ log }: RaftReplica, promised: Promised): boolean =>
+  isAtLeast({ lastOffsetEpoch: log.lastEpoch(), lastOffset: log.endOffset() }, promised)
 
-/** Call it before the first `quorum-state` is written. */
-export function restrictNewVoter(replica: RaftReplica, store: QuorumStore): void {
-  const isStatic = replica.voterSets.kraftVersion() === 0 && isOneOfSeveralVoters(replica)
-  if (isStatic && store.readState() === undefined) store.setNewVoter(true)
-  if (store.isNewVoter()) replica.newVoter = createRestrictions(replica, store)
+/** Call it before the first `quorum-state` is written. @returns undefined if the voter is not restricted */
+export function restrictNewVoter(
+  replica: RaftReplica,
+  store: QuorumStore,
+): VoterRestrictions | undefined {
+  const { self, voterSets } = replica
+  const isStatic = voterSets.kraftVersion() === 0 && includes(currentVoters(replica), self)
+  const hasOthers = otherVoters(replica).length > 0
+  if (isStatic && hasOthers && store.readState() === undefined) store.setNewVoter(true)
+  return store.isNewVoter() ? createRestrictions(replica, store) : undefined
 }
 
-/** Call it when the replica runs. */
-export function restrictAfterStandIn(replica: RaftReplica, store: QuorumStore): void {
-  replica.link.standIns?.listen(() =>
-    replica.spawn(async () => {
-      if (!replica.running() || !isOneOfSeveralVoters(replica)) return
-      warnLimited({ log: replica.logger, clock: replica.clock }, {}, STOOD_IN)
-      store.setNewVoter(true)
-      replica.newVoter = createRestrictions(replica, store)
-      // The other process may have helped to elect a successor.
-      const { state, context } = replica.role()
-      if (state === 'leader') replica.send({ type: 'resign', epoch: context.epoch })
-    }),
-  )
-}
-
-function createRestrictions(replica: RaftReplica, store: QuorumStore): VoterRestrictions {
-  const { log, clock, logger, link } = replica
+/** @param promised - if it is known, the voter need not wait for the other voters to learn it */
+export function createRestrictions(
+  replica: RaftReplica,
+  store: QuorumStore,
+  promised?: Promised,
+): VoterRestrictions {
+  const { log, clock, logger } = replica
   const others = () => otherVoters(replica)
   /** The latest request of each voter since this start. */
   const requests = new Map<number, VoteRequest>()
@@ -78,12 +69,15 @@ function createRestrictions(replica: RaftReplica, store: QuorumStore): VoterRest
   let isEpochConfirmed = false
 
   const seemsNewCluster = () =>
-    log.endOffset() === 0 && [...requests.values()].every(({ lastOffset }) => lastOffset === 0)
+    !promised?.lastOffset &&
+    log.endOffset() === 0 &&
+    [...requests.values()].every(({ lastOffset }) => lastOffset === 0)
 
   function supports(candidate: VoteRequest): boolean {
-    if (seemsNewCluster()) return true
-    const rivals = others().filter(({ id }) => id !== candidate.replicaId)
     const epoch = candidate.replicaEpoch + (candidate.preVote ? 1 : 0)
+    if (promised && epoch <= promised.epoch) return false
+    if (seemsNewCluster() || (promised && isAtLeast(candidate, promised))) return true
+    const rivals = others().filter(({ id }) => id !== candidate.replicaId)
     const waitsFor = rivals.map(({ id }) => id).filter((id) => !requests.has(id))
     waitingSince ??= clock.monotonic()
     if (waitsFor.length > 0 && clock.monotonic() - waitingSince >= QUIET_MS)
@@ -95,6 +89,7 @@ function createRestrictions(replica: RaftReplica, store: QuorumStore): VoterRest
   }
 
   async function confirmsEpoch(epoch: number): Promise<boolean> {
+    if (promised) return epoch >= promised.epoch
     if (isEpochConfirmed) return true
     const responses = await Promise.all(others().map(({ id }) => findLeaderAt(replica, id)))
     const epochs = responses.map((response) => response?.currentLeader.leaderEpoch ?? -1)
@@ -107,26 +102,21 @@ function createRestrictions(replica: RaftReplica, store: QuorumStore): VoterRest
 
   function release(): void {
     if (replica.newVoter !== restrictions || log.durableEndOffset() < log.endOffset()) return
+    if (promised && !hasReached(replica, promised)) return
     store.setNewVoter(false)
     replica.newVoter = undefined
   }
 
-  /** Notes that this process may now act as the voter. */
-  function noting(mayAct: boolean): boolean {
-    if (mayAct && isOneOfSeveralVoters(replica)) link.standIns?.begin()
-    return mayAct
-  }
-
   const restrictions: VoterRestrictions = {
-    supports: (candidate) => noting(supports(candidate)),
-    confirmsEpoch: (epoch) => confirmsEpoch(epoch).then(noting),
+    promised,
+    supports,
+    confirmsEpoch,
     release,
     requested(request) {
       requests.set(request.replicaId, request)
       // This candidate has the pre-votes of a majority, so the logs of a majority are empty.
       if (request.preVote || !seemsNewCluster()) return
       logger.info({ candidateId: request.replicaId }, FOUNDING)
-      noting(true)
       release()
     },
   }

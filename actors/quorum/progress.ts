@@ -18,7 +18,7 @@ import {
 import { invariant } from '../../util/invariant.ts'
 import type { ReplicaKey, Voter } from './types.ts'
 
-/** No fetch is under way for so long. A later one shows that its process runs, beside a second one with its key. */
+/** No fetch is delayed this long. A later one comes from a process that still runs. */
 const LATE_MS = 10_000
 
 export type ObservedFetch = {

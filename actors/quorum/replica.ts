@@ -57,8 +57,13 @@ export type VoteRequest = VoterLogEnd & {
   preVote: boolean
 }
 
+/** A voter may have voted up to this epoch, and may have acknowledged the log up to this position. */
+export type Promised = { epoch: number; lastOffsetEpoch: number; lastOffset: number }
+
 /** The restrictions of a voter that may have replaced a lost disk (`new-voter.ts`). */
 export type VoterRestrictions = {
+  /** Known only if the other disk is that of a second process (`stand-in.ts`). */
+  promised?: Promised | undefined
   /** Notes the request of another voter. */
   requested(request: VoteRequest): void
   /** Whether the candidate has all that the lost disk may have acknowledged. */

@@ -7,7 +7,7 @@
  * and counted. If two live processes have the same node id, the messages of both are delivered, and epochs
  * decide which one counts.
  */
-import type { DropCounts, Inboxes, NatsStatus, Probes, ReachesAtOnce, StandIns } from './link.ts'
+import type { DropCounts, Inboxes, NatsStatus, Probes, ReachesAtOnce, StandIn } from './link.ts'
 
 export type Bus = Inboxes &
   Probes & {
@@ -15,7 +15,7 @@ export type Bus = Inboxes &
     readonly dropped: Readonly<DropCounts>
     reachesAtOnce?: ReachesAtOnce
     natsStatus?: () => NatsStatus
-    standIns?: StandIns
+    setStandIn?: (voter: StandIn) => void
     /** Sets the response to a message for the inbox `namesakes` that is not empty (`versions.ts`). */
     advertiseVersions(table: () => Buffer[]): void
     /** Resolves when the bus can send requests and serves its inboxes. */

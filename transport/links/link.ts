@@ -88,12 +88,14 @@ export type Probes = {
   onChange(listener: (up: boolean) => void): void
 }
 
-/** Over NATS, a second process with the id of a voter can vote and acknowledge in its name (R23). */
-export type StandIns = {
-  /** This process acts as the voter, although its disk is new. Any other process with its id is told so. */
-  begin(): void
-  /** Sets the one function that is called when another process has acted as this voter. */
-  listen(listener: () => void): void
+/** The voter of this process, for the meeting with another process that has the same node id (R23). */
+export type StandIn = {
+  /** The message for the other process. Undefined if this one does not run as one of several voters. */
+  promised(): Buffer | undefined
+  /** Gets the message of the other process. */
+  told(message: Buffer): void
+  /** This process is about to halt, so it must promise nothing more. */
+  stop(): void
 }
 
 /**
@@ -186,7 +188,8 @@ export type Link = {
   contactWith?(nodeId: number): { way: 'nats' | 'tcp'; answeredAt: number | undefined }
   reachesAtOnce?: ReachesAtOnce | undefined
   natsStatus?: (() => NatsStatus) | undefined
-  standIns?: StandIns | undefined
+  /** Present over NATS, where two processes can have one id. Call this before `connect`. */
+  setStandIn?: ((voter: StandIn) => void) | undefined
   /** Sets the one function that sees every `call`. */
   watchCalls(watch: WatchCall): void
   isUp(): boolean

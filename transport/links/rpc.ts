@@ -39,7 +39,7 @@ export function linkOver(bus: Bus): Link {
     inboxes: bus,
     reachesAtOnce: bus.reachesAtOnce,
     natsStatus: bus.natsStatus,
-    standIns: bus.standIns,
+    setStandIn: bus.setStandIn,
     connect: () => bus.connect(),
     call(api, highest, to, given, options) {
       const common = forAnyRelease(api, highest, given)

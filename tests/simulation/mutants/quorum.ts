@@ -41,8 +41,18 @@ export const quorumMutants: Mutant[] = [
   {
     name: 'a voter trusts its disk after a second process has stood in for it',
     rules: ['R23', 'R7'],
-    patches: instead('actors/quorum/new-voter.ts', 'restrictAfterStandIn', '() => {}'),
+    patches: instead('actors/quorum/stand-in.ts', 'lacks', '() => false'),
     run: { scenario: 'second-process-stands-in' },
+  },
+  {
+    name: 'a voter that starts forgets that a second process has stood in for it',
+    rules: ['R23', 'R7'],
+    patches: instead(
+      'actors/quorum/stand-in.ts',
+      'createStandIn',
+      '(replica, store) => original(replica, store, () => false)',
+    ),
+    run: { scenario: 'voter-returns-to-its-stand-in' },
   },
   {
     name: 'the metadata log rolls before it is flushed',

@@ -6,11 +6,10 @@
  * Only a response proves that the other process is alive. A process that was suspended for longer than a
  * broker session may have been replaced, so its age restarts at 0.
  *
- * While the two cannot reach each other, the younger one may stand in for the older one as a voter. It then
- * halts only after it has told the older one, whose disk lacks what was acknowledged in its name (R23).
+ * Two processes of a voter also tell each other what they have promised in its name (`actors/quorum/stand-in.ts`).
  */
 import type { LinkClock, Timer } from '../../../util/timers.ts'
-import type { Endpoint, StandIns } from '../link.ts'
+import type { Endpoint, StandIn } from '../link.ts'
 
 const CHECK_EVERY_MS = 1_000
 /** The default of broker.session.timeout.ms. */
@@ -21,6 +20,8 @@ const SESSION_MS = 9_000
  */
 const SAME_AGE_MS = 100
 const AGE_BYTES = 8
+/** How often a process that must halt tries to deliver its last message. */
+const ATTEMPTS = 3
 
 export type AgeResponse = { from: Endpoint; response: Buffer }
 
@@ -31,8 +32,8 @@ type Ports = {
   sessionMs?: number | undefined
   /** Queries another process with this id. Rejects if none responds in time. */
   ask(timeoutMs: number): Promise<AgeResponse>
-  /** Tells that process that this one has stood in for it. Rejects if it does not respond in time. */
-  tell(other: Endpoint, timeoutMs: number): Promise<unknown>
+  /** Sends a message to that process. Rejects if it does not respond in time. */
+  tell(other: Endpoint, message: Buffer, timeoutMs: number): Promise<unknown>
   /** Called once, if an older process has the same id. */
   onOlderProcess(older: Endpoint): void
 }
@@ -44,9 +45,9 @@ export function watchDuplicateId(ports: Ports) {
   let startedAt = clock.monotonic()
   let checkedAt = startedAt
   let timer: Timer | undefined
-  let hasStoodIn = false
-  let wasTold = false
-  let onTold = () => {}
+  let voter: StandIn | undefined
+  /** Since the last check. Without this limit, two processes could query each other without end. */
+  let hasMet = false
 
   function ageMs(): number {
     const now = clock.monotonic()
@@ -65,6 +66,7 @@ export function watchDuplicateId(ports: Ports) {
     ageMs()
     checkedAt = clock.monotonic()
     timer = clock.setTimeout(check, CHECK_EVERY_MS)
+    hasMet = false
     compare()
   }
 
@@ -72,19 +74,25 @@ export function watchDuplicateId(ports: Ports) {
     if (timer === undefined) return
     ask(CHECK_EVERY_MS).then(
       (other) => {
-        if (!isOlder(other)) return
-        const halt = () => haltFor(other.from)
-        // If the other process does not get the message, the next check repeats it.
-        if (hasStoodIn) tell(other.from, CHECK_EVERY_MS).then(halt, () => {})
-        else halt()
+        if (timer !== undefined && isOlder(other)) void giveWayTo(other.from)
       },
       () => {},
     )
   }
 
-  function haltFor(older: Endpoint): void {
-    if (timer === undefined) return
+  const delivers = (other: Endpoint, message: Buffer): Promise<boolean> =>
+    tell(other, message, CHECK_EVERY_MS).then(
+      () => true,
+      () => false,
+    )
+
+  async function giveWayTo(older: Endpoint): Promise<void> {
     stop()
+    voter?.stop()
+    const message = voter?.promised()
+    for (let attempt = 0; message && attempt < ATTEMPTS; attempt++) {
+      if (await delivers(older, message)) break
+    }
     onOlderProcess(older)
   }
 
@@ -93,32 +101,26 @@ export function watchDuplicateId(ports: Ports) {
     timer = undefined
   }
 
-  const standIns: StandIns = {
-    begin() {
-      hasStoodIn = true
-    },
-    listen(listener) {
-      onTold = listener
-      if (wasTold) listener()
-    },
-  }
-
   return {
     start: check,
     stop,
     /** Call it after a reconnect, because an election may begin before the next check. */
     compare,
-    standIns,
-    /** Another process with this id has stood in for this one. */
-    told(): void {
-      wasTold = true
-      onTold()
+    setStandIn(own: StandIn): void {
+      voter = own
+    },
+    told: (message: Buffer) => voter?.told(message),
+    /** Another process with this id has sent a query. */
+    met(other: Endpoint): void {
+      // The other process may be about to vote or to halt, so it is told before it gets the response.
+      const promised = voter?.promised()
+      if (promised !== undefined) void delivers(other, promised)
+      if (hasMet) return
+      hasMet = true
+      compare()
     },
     /** The response to a query. */
-    age(from: Endpoint): Buffer[] {
-      // The other process may be about to vote, so it is told before the ages are compared.
-      if (hasStoodIn && from.nodeId === self.nodeId)
-        tell(from, CHECK_EVERY_MS).then(compare, () => {})
+    age(): Buffer[] {
       const age = Buffer.alloc(AGE_BYTES)
       age.writeDoubleBE(ageMs())
       return [age]

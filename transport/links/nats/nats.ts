@@ -48,7 +48,6 @@ export type NatsLinkOptions = {
 }
 
 const CLOCK_TIMEOUT_MS = 1_000
-const STOOD_IN = Buffer.from('stood in')
 const laneNames: Lane[] = ['control', 'bulk']
 const nothing = () => {}
 
@@ -211,8 +210,8 @@ function watchPeers(options: NatsLinkOptions, wire: NatsWire, lanes: Lanes) {
 function watchOwnId(options: NatsLinkOptions, { control, onChange }: Lanes) {
   const { clusterId, self, clock, sessionMs, onOlderProcess = nothing } = options
   const ask = (timeoutMs: number) => control.askForAge(self.nodeId, timeoutMs)
-  const tell = (other: Endpoint, timeoutMs: number) =>
-    control.ask(sameNodeId(clusterId, self.nodeId), other, [STOOD_IN], timeoutMs)
+  const tell = (other: Endpoint, message: Buffer, timeoutMs: number) =>
+    control.ask(sameNodeId(clusterId, self.nodeId), other, [message], timeoutMs)
   const watch = watchDuplicateId({ self, clock, ask, tell, onOlderProcess, sessionMs })
   onChange((isUp) => isUp && watch.compare())
   return watch
@@ -236,7 +235,7 @@ export function natsLink(options: NatsLinkOptions): Bus {
     self,
     dropped: lanes.shared.dropped,
     reconnectMs: RECONNECT_MS,
-    standIns: duplicateId.standIns,
+    setStandIn: duplicateId.setStandIn,
     async connect() {
       if (state !== 'new') throw new LinkError('closed', 'this link was connected before')
       state = 'open'
@@ -246,8 +245,10 @@ export function natsLink(options: NatsLinkOptions): Bus {
         () => [],
       )
       lanes.control.serve(sameNodeId(clusterId, self.nodeId), 'namesakes', (message, from) => {
-        if (from.nodeId === self.nodeId && STOOD_IN.equals(message)) duplicateId.told()
-        return message.length > 0 && versions ? versions() : duplicateId.age(from)
+        const isOwnId = from.nodeId === self.nodeId
+        if (isOwnId && message.length > 0) duplicateId.told(message)
+        else if (isOwnId) duplicateId.met(from)
+        return message.length > 0 && versions ? versions() : duplicateId.age()
       })
       await Promise.all(laneNames.map((lane) => lanes[lane].connect()))
       if ((state as string) !== 'open') return

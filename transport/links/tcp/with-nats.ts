@@ -86,7 +86,7 @@ export function natsAndTcpLink(ports: Ports): Link {
     dropped: bus.dropped,
     inboxes: bus,
     natsStatus: bus.natsStatus,
-    standIns: bus.standIns,
+    setStandIn: bus.setStandIn,
     connect() {
       const connected = bus.connect().catch((why: unknown) => {
         if (!isClosed) ports.onRejected(why)

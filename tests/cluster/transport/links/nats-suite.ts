@@ -176,7 +176,7 @@ export function natsSuite(maxPayload: number): () => void {
     assert.equal(stopped, [`younger by ${elder.self.incarnationId}`])
   })
 
-  test('a process that has stood in for a voter tells it so, and then stops', async () => {
+  test('two processes of a voter tell each other what they have promised, before one stops', async () => {
     const events: string[] = []
     const link = (name: string) => {
       const made = linkToNats({
@@ -186,17 +186,22 @@ export function natsSuite(maxPayload: number): () => void {
         nats: { servers: [server.url] },
         onOlderProcess: () => events.push(`${name} stops`),
       })
-      made.standIns!.listen(() => events.push(`${name} is told`))
+      made.setStandIn!({
+        promised: () => Buffer.from(name),
+        told: (message) => events.push(`${name} is told by ${message}`),
+        stop() {},
+      })
       links.push(made)
       return made
     }
     await connected(link('elder'))
     await sleep(500)
-    const younger = link('younger')
-    younger.standIns!.begin()
-    await connected(younger)
+    await connected(link('younger'))
     await until(() => events.includes('younger stops'))
-    assert.equal([...new Set(events)], ['elder is told', 'younger stops'])
+    assert.equal(
+      [...new Set(events)],
+      ['younger is told by elder', 'elder is told by younger', 'younger stops'],
+    )
   })
 
   test('a vote does not wait for a bulk transfer', async () => {

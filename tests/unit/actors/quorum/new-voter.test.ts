@@ -219,56 +219,6 @@ test('a new cluster starts although its nodes crash during the first elections',
   }
 })
 
-function withStandIns() {
-  const acting = new Set<number>()
-  const tell = new Map<number, () => void>()
-  const world = statics({
-    standIns: (id) => ({ begin: () => acting.add(id), listen: (told) => tell.set(id, told) }),
-  })
-  return { world, acting, tell: (id: number) => tell.get(id)!() }
-}
-
-test('a new disk counts as a stand-in only when it may act as the voter', async () => {
-  const { world, acting } = withStandIns()
-  await world.startAll()
-  await commit(world, 'first')
-  acting.clear()
-  world.kill(3)
-  await replaceDisk(world, 2)
-  await world.clock.advance(10_000)
-  assert.not.ok(acting.has(2))
-  await world.start(3)
-  await world.until(() => !isRestricted(world, 2))
-  assert.equal([...acting], [2])
-})
-
-test('a leader that learns of a stand-in resigns, and votes again when it has caught up', async () => {
-  const { world, tell } = withStandIns()
-  await world.startAll()
-  await commit(world, 'first')
-  const { id } = world.leader()!
-  tell(id)
-  assert.equal([world.leader()?.id, isRestricted(world, id)], [undefined, true])
-  await commit(world, 'next')
-  await world.until(() => !isRestricted(world, id))
-})
-
-test('a follower that learns of a stand-in stays restricted until a later fetch has counted', async () => {
-  const { world, tell } = withStandIns()
-  await world.startAll()
-  await commit(world, 'first')
-  const [told, other] = [1, 2, 3].filter((id) => id !== world.leader()!.id) as [number, number]
-  await replaceDisk(world, told)
-  await world.until(() => !isRestricted(world, told))
-  world.kill(other)
-  tell(told)
-  await world.clock.advance(10_000)
-  assert.ok(isRestricted(world, told))
-  await world.start(other)
-  await world.until(() => !isRestricted(world, told))
-  await commit(world, 'next')
-})
-
 test('a single voter, an observer and dynamic voters are never restricted', async () => {
   const worlds = [statics({ voters: [1], observers: [2] }), statics({ statics: false })]
   for (const world of worlds) {

@@ -7,17 +7,14 @@ import * as assert from 'uvu/assert'
 import { watchDuplicateId } from '../../../../transport/links/nats/duplicate-id.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
-type Process = {
-  self: { nodeId: number; incarnationId: string }
-  watch: ReturnType<typeof watchDuplicateId>
-  isStill: boolean
-  isDeaf: boolean
-}
-
-function processOf(incarnationId: string, other: () => Process | undefined, sessionMs?: number) {
+function processOf(
+  incarnationId: string,
+  other: () => ReturnType<typeof processOf> | undefined,
+  sessionMs?: number,
+) {
   const clock = fakeClock()
   const self = { nodeId: 1, incarnationId }
-  const one = { clock, self, isStill: false, hasToGo: false, isDeaf: false, wasTold: false }
+  const one = { clock, self, isStill: false, hasToGo: false, age: () => watch.age() }
   const watch = watchDuplicateId({
     self,
     clock,
@@ -25,22 +22,15 @@ function processOf(incarnationId: string, other: () => Process | undefined, sess
     async ask() {
       const asked = other()
       if (asked === undefined || asked.isStill) throw new Error('nobody answers')
-      return { from: asked.self, response: Buffer.concat(asked.watch.age(self)) }
+      return { from: asked.self, response: Buffer.concat(asked.age()) }
     },
-    async tell() {
-      const told = other()
-      if (told === undefined || told.isStill || told.isDeaf) throw new Error('nobody answers')
-      told.watch.told()
-    },
+    tell: async () => {},
     onOlderProcess: () => {
       one.hasToGo = true
     },
   })
-  watch.standIns.listen(() => {
-    one.wasTold = true
-  })
   watch.start()
-  return Object.assign(one, { watch })
+  return one
 }
 
 function pair(sessionMs?: number) {
@@ -61,33 +51,6 @@ test('the younger process has to stop', async () => {
   const second = startSecond()
   await Promise.all([first, second].map(({ clock }) => clock.advance(2_000)))
   assert.equal([first.hasToGo, second.hasToGo], [false, true])
-  assert.not.ok(first.wasTold, 'the second process has not acted as a voter')
-})
-
-test('a process that has stood in for a voter stops only when that voter knows it', async () => {
-  const { first, startSecond } = pair()
-  await first.clock.advance(5_000)
-  first.isStill = true
-  const second = startSecond()
-  second.watch.standIns.begin()
-  Object.assign(first, { isStill: false, isDeaf: true })
-  await second.clock.advance(2_000)
-  assert.equal([first.wasTold, second.hasToGo], [false, false])
-  first.isDeaf = false
-  await second.clock.advance(1_000)
-  assert.equal([first.wasTold, second.hasToGo], [true, true])
-})
-
-test('a voter that reconnects learns of a stand-in before the next check', async () => {
-  const { first, startSecond } = pair()
-  await first.clock.advance(5_000)
-  first.isStill = true
-  const second = startSecond()
-  second.watch.standIns.begin()
-  first.isStill = false
-  first.watch.compare()
-  await first.clock.advance(1)
-  assert.equal([first.wasTold, second.hasToGo], [true, true])
 })
 
 test('a process that was paused for longer than a session has to stop if it was replaced', async () => {
@@ -114,6 +77,49 @@ test('a process that was paused for less than a session stays', async () => {
     await second.clock.advance(2_000)
     assert.equal([first.hasToGo, second.hasToGo], [false, true])
   }
+})
+
+/** A voter that sees an older process, which does not get the first `lost` messages. */
+function youngerVoter(lost: number) {
+  const clock = fakeClock()
+  const events: string[] = []
+  const older = { nodeId: 1, incarnationId: 'older' }
+  const hour = Buffer.alloc(8)
+  hour.writeDoubleBE(3_600_000)
+  const watch = watchDuplicateId({
+    self: { nodeId: 1, incarnationId: 'younger' },
+    clock,
+    ask: async () => ({ from: older, response: hour }),
+    async tell() {
+      events.push('tells')
+      if (lost-- > 0) throw new Error('nobody answers')
+    },
+    onOlderProcess: () => events.push('halts'),
+  })
+  const stop = () => events.push('falls silent')
+  watch.setStandIn({ promised: () => Buffer.from('promises'), told() {}, stop })
+  watch.start()
+  return clock.advance(10_000).then(() => events)
+}
+
+test('a younger voter falls silent, tells the older process what it has promised, and halts', async () => {
+  assert.equal(await youngerVoter(0), ['falls silent', 'tells', 'halts'])
+  assert.equal(await youngerVoter(1), ['falls silent', 'tells', 'tells', 'halts'])
+  assert.equal(await youngerVoter(99), ['falls silent', 'tells', 'tells', 'tells', 'halts'])
+})
+
+test('a process responds to many queries of its twin with one query of its own', () => {
+  let queries = 0
+  const watch = watchDuplicateId({
+    self: { nodeId: 1, incarnationId: 'one' },
+    clock: fakeClock(),
+    ask: () => Promise.reject(new Error(`nobody answers query ${++queries}`)),
+    tell: async () => {},
+    onOlderProcess: () => assert.unreachable(),
+  })
+  watch.start()
+  for (let times = 0; times < 10; times++) watch.met({ nodeId: 1, incarnationId: 'other' })
+  assert.is(queries, 2)
 })
 
 test.run()

@@ -10,7 +10,7 @@ import type { QuorumConfig } from '../../../../../actors/quorum/replica.ts'
 import type { Voter } from '../../../../../actors/quorum/types.ts'
 import { draw } from '../../../../../machines/quorum/votes.ts'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
-import type { Link, StandIns } from '../../../../../transport/links/link.ts'
+import type { Link, StandIn } from '../../../../../transport/links/link.ts'
 import { linkOver } from '../../../../../transport/links/rpc.ts'
 import { ApiVersions } from '../../../../../transport/messages/18-api-versions.ts'
 import { encoder } from '../../../../../transport/protocol/codec.ts'
@@ -109,7 +109,7 @@ export type WorldOptions = {
   config?: Partial<QuorumConfig>
   check?: (world: World) => void
   logger?: Logger
-  standIns?: (id: number) => StandIns
+  setStandIn?: (voter: StandIn, id: number) => void
 }
 
 const withOlderVoters = (link: Link, older: number[] = []): Link => ({
@@ -190,7 +190,7 @@ export function quorumWorld(options: WorldOptions): World {
         log: of.disk.log,
         link: withOlderVoters(
           withOlderAddVoter(
-            { ...linkOver(link), standIns: options.standIns?.(id) },
+            { ...linkOver(link), setStandIn: (voter) => options.setStandIn?.(voter, id) },
             options.addVoterVersionMax,
           ),
           options.withoutPreVotes,

@@ -1,0 +1,96 @@
+/** A voter keeps the promises that a second process has made in its name, and loses no quorum over them (R23). */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { StandIn } from '../../../../transport/links/link.ts'
+import { confirmed, epochOf, quorumWorld } from './support/quorum-world.ts'
+
+async function started({ statics = true, voters = [1, 2, 3] } = {}) {
+  const standIns = new Map<number, StandIn>()
+  const world = quorumWorld({ voters, statics, setStandIn: (voter, id) => standIns.set(id, voter) })
+  async function commit(name: string): Promise<void> {
+    await confirmed(world, 30_000)
+    world.append(name)
+    const running = [...world.nodes.values()].filter(({ quorum }) => quorum)
+    await world.until(() => running.every(({ told }) => [...told.values()].includes(name)))
+  }
+  await world.startAll()
+  await commit('first')
+  const leader = world.leader()!.id
+  const [told, third] = voters.filter((id) => id !== leader) as [number, number]
+  const isRestricted = (id: number) => world.node(id).disk.store.isNewVoter()
+  return { world, commit, leader, told, third, isRestricted, of: (id: number) => standIns.get(id)! }
+}
+
+test('old promises, as those of a process that was suspended and replaced, change nothing', async () => {
+  const { world, commit, leader, told, of, isRestricted } = await started()
+  const old = of(told).promised()!
+  await commit('next')
+  for (const id of [leader, told]) of(id).told(old)
+  assert.equal(
+    [world.leader()?.id, isRestricted(leader), isRestricted(told)],
+    [leader, false, false],
+  )
+})
+
+test('a voter that is behind catches up and counts, although the third voter is down', async () => {
+  const { world, commit, leader, told, third, of, isRestricted } = await started()
+  const epoch = epochOf(world.node(leader))
+  world.network.isolate(told)
+  const offset = world.append('kept')
+  await world.until(() => world.node(third).told.has(offset))
+  of(told).told(of(third).promised()!)
+  assert.ok(isRestricted(told))
+  world.kill(third)
+  world.network.heal()
+  await commit('next')
+  await world.until(() => !isRestricted(told))
+  assert.is(epochOf(world.leader()!), epoch)
+})
+
+test('a voter that is behind elects a candidate that has the promised log, without the third voter', async () => {
+  const { world, commit, leader, told, third, of } = await started()
+  world.network.isolate(told)
+  const offset = world.append('kept')
+  await world.until(() => world.node(third).told.has(offset))
+  of(told).told(of(third).promised()!)
+  world.kill(leader)
+  world.network.heal()
+  await commit('next')
+  assert.is(world.leader()!.id, third)
+})
+
+test('a leader steps down if the other process has reached a later epoch', async () => {
+  const { world, commit, leader, of, isRestricted } = await started()
+  const promised = JSON.parse(String(of(leader).promised()))
+  of(leader).told(Buffer.from(JSON.stringify({ ...promised, epoch: promised.epoch + 1 })))
+  assert.is(world.leader(), undefined)
+  await commit('next')
+  assert.ok(epochOf(world.leader()!) > promised.epoch + 1)
+  await world.until(() => !isRestricted(leader))
+})
+
+test('a process that is about to halt neither leads, votes nor acknowledges', async () => {
+  const { world, leader, third, of } = await started()
+  world.kill(third)
+  of(leader).stop()
+  await world.clock.advance(10_000)
+  assert.is(world.leader(), undefined)
+  await world.start(third)
+  await confirmed(world, 30_000)
+  world.kill([1, 2, 3].find((id) => id !== leader && id !== world.leader()!.id)!)
+  const offset = world.append('not committed')
+  await world.clock.advance(2_000)
+  assert.not.ok([...world.nodes.values()].some(({ told }) => told.has(offset)))
+})
+
+test('a dynamic voter ignores the promises of another disk, and a single voter makes none', async () => {
+  const { world, told, third, of, isRestricted } = await started({ statics: false })
+  world.network.isolate(told)
+  const offset = world.append('kept')
+  await world.until(() => world.node(third).told.has(offset))
+  of(told).told(of(third).promised()!)
+  assert.not.ok(isRestricted(told))
+  assert.is((await started({ voters: [1] })).of(1).promised(), undefined)
+})
+
+test.run()
