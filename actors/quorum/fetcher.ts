@@ -24,7 +24,7 @@ import {
   withoutReplicaId,
 } from './fetch-wire.ts'
 import type { ReadAhead } from './read-ahead.ts'
-import type { RaftReplica, VoterRestrictions } from './replica.ts'
+import type { RaftReplica } from './replica.ts'
 import { hasSameLog } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
@@ -47,8 +47,8 @@ type Following = {
   isCurrent(): boolean
   /** The error code of the last response, so that a repeated error is logged only once. */
   errorCode?: number
-  /** The restrictions under which the log has reached a high watermark that relies on no other disk of this voter. */
-  caughtUp?: VoterRestrictions | undefined
+  /** The log has reached a high watermark that does not rely on a former disk of this voter. */
+  hasCaughtUp?: boolean
 }
 
 type Listeners = {
@@ -125,19 +125,16 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     if (!isSame || !isCurrent()) return 'failed'
     replica.changedVoters = undefined
   }
-  const { newVoter } = replica
-  const mayCount = newVoter === undefined || (await newVoter.confirmsEpoch(epoch))
+  const mayCount = replica.newVoter === undefined || (await replica.newVoter.confirmsEpoch(epoch))
   const isDurable = await becomesDurable(following)
   if (!isCurrent()) return 'failed'
-  following.caughtUp?.release()
+  if (following.hasCaughtUp) replica.newVoter?.caughtUp()
   if (isDurable && replica.role().context.isSuspect && !log.isSuspect())
     replica.send({ type: 'refetched' })
   // Keep the long poll short, so that a leader without new records does not look like a silent one.
   const maxWaitMs = Math.min(FETCH_MAX_WAIT_MS, Math.floor(config.fetchTimeoutMs / 2))
   const own = fetchRequest(replica, { epoch, maxWaitMs })
-  // The voter may have been restricted meanwhile.
-  const isCounted = isDurable && mayCount && (replica.newVoter ?? newVoter) === newVoter
-  const request = isCounted ? own : withoutReplicaId(own)
+  const request = isDurable && mayCount ? own : withoutReplicaId(own)
   // Give up on a response well before the fetch timeout, so that one lost response does not cause an
   // election.
   const attemptTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
@@ -172,14 +169,14 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     listeners.readAhead.start()
     return 'failed'
   }
-  return applyResponse(following, partition, listeners, isCounted ? newVoter : undefined)
+  return applyResponse(following, partition, listeners, request === own)
 }
 
 async function applyResponse(
   following: Following,
   partition: RaftFetchPartition,
   { updateVoter, readAhead }: Listeners,
-  countedUnder: VoterRestrictions | undefined,
+  wasCounted: boolean,
 ): Promise<Outcome> {
   const { replica, leaderId, epoch, isCurrent } = following
   const { log, logger } = replica
@@ -217,8 +214,7 @@ async function applyResponse(
   }
   replica.send({ type: 'fetched', epoch })
   readAhead.stop()
-  const hasCaughtUp = highWatermark >= 0 && highWatermark <= log.endOffset()
-  following.caughtUp = hasCaughtUp ? countedUnder : undefined
+  following.hasCaughtUp = wasCounted && highWatermark >= 0 && highWatermark <= log.endOffset()
   replica.raiseHighWatermark(committedHere(replica, highWatermark))
   updateVoter({ leaderId, epoch, highWatermark })
   return 'again'

@@ -28,10 +28,10 @@ import {
 const QUIET_MS = 5_000
 
 const WAITING =
-  'this controller has a new disk, so it votes only when all other controllers run: one of them may have the only ' +
-  'copy of some metadata. Start them. To vote without them, remove samsa-new-voter from __cluster_metadata-0 of ' +
-  'this node, and restart it. That is safe if no other disk has ever been used with this node id. Otherwise it ' +
-  'gives up that metadata, so do it only if the others are lost for good'
+  'this controller has a new disk, or has met a second process with its id, so it votes only when all other ' +
+  'controllers run: one of them may have the only copy of some metadata. Start them. To vote without them, remove ' +
+  'samsa-new-voter from __cluster_metadata-0 of this node, and restart it. That is safe if no other disk has ever ' +
+  'been used with this node id. Otherwise it gives up that metadata, so do it only if the others are lost for good'
 
 const FOUNDING =
   'a majority of the controllers have empty disks, and begin a new cluster. If this cluster has run before, stop ' +
@@ -41,7 +41,7 @@ const otherVoters = (replica: RaftReplica) =>
   currentVoters(replica).filter((voter) => !isSame(voter, replica.self))
 
 export const hasReached = ({ log }: RaftReplica, promised: Promised): boolean =>
-  isAtLeast({ lastOffsetEpoch: log.lastEpoch(), lastOffset: log.endOffset() }, promised)
+  isAtLeast({ lastOffsetEpoch: log.lastEpoch(), lastOffset: log.durableEndOffset() }, promised)
 
 /** Call it before the first `quorum-state` is written. @returns undefined if the voter is not restricted */
 export function restrictNewVoter(
@@ -52,31 +52,32 @@ export function restrictNewVoter(
   const isStatic = voterSets.kraftVersion() === 0 && includes(currentVoters(replica), self)
   const hasOthers = otherVoters(replica).length > 0
   if (isStatic && hasOthers && store.readState() === undefined) store.setNewVoter(true)
-  return store.isNewVoter() ? createRestrictions(replica, store) : undefined
+  return store.isNewVoter() ? createRestrictions(replica, store, { isNewDisk: true }) : undefined
 }
 
-/** @param promised - if it is known, the voter need not wait for the other voters to learn it */
+/** @param isNewDisk - false if the voter lacks only what it is `told`, and so need not wait for all other voters */
 export function createRestrictions(
   replica: RaftReplica,
   store: QuorumStore,
-  promised?: Promised,
+  { isNewDisk }: { isNewDisk: boolean },
 ): VoterRestrictions {
   const { log, clock, logger } = replica
   const others = () => otherVoters(replica)
   /** The latest request of each voter since this start. */
   const requests = new Map<number, VoteRequest>()
   let waitingSince: number | undefined
-  let isEpochConfirmed = false
+  let isEpochConfirmed = !isNewDisk
+  let promised: Promised = { epoch: 0, lastOffsetEpoch: 0, lastOffset: 0 }
 
   const seemsNewCluster = () =>
-    !promised?.lastOffset &&
+    promised.lastOffset === 0 &&
     log.endOffset() === 0 &&
     [...requests.values()].every(({ lastOffset }) => lastOffset === 0)
 
   function supports(candidate: VoteRequest): boolean {
     const epoch = candidate.replicaEpoch + (candidate.preVote ? 1 : 0)
-    if (promised && epoch <= promised.epoch) return false
-    if (seemsNewCluster() || (promised && isAtLeast(candidate, promised))) return true
+    if (epoch <= promised.epoch) return false
+    if (seemsNewCluster() || (!isNewDisk && isAtLeast(candidate, promised))) return true
     const rivals = others().filter(({ id }) => id !== candidate.replicaId)
     const waitsFor = rivals.map(({ id }) => id).filter((id) => !requests.has(id))
     waitingSince ??= clock.monotonic()
@@ -89,7 +90,6 @@ export function createRestrictions(
   }
 
   async function confirmsEpoch(epoch: number): Promise<boolean> {
-    if (promised) return epoch >= promised.epoch
     if (isEpochConfirmed) return true
     const responses = await Promise.all(others().map(({ id }) => findLeaderAt(replica, id)))
     const epochs = responses.map((response) => response?.currentLeader.leaderEpoch ?? -1)
@@ -101,17 +101,22 @@ export function createRestrictions(
   }
 
   function release(): void {
-    if (replica.newVoter !== restrictions || log.durableEndOffset() < log.endOffset()) return
-    if (promised && !hasReached(replica, promised)) return
+    if (log.durableEndOffset() < log.endOffset()) return
     store.setNewVoter(false)
     replica.newVoter = undefined
   }
 
-  const restrictions: VoterRestrictions = {
-    promised,
+  return {
     supports,
     confirmsEpoch,
     release,
+    caughtUp() {
+      if (hasReached(replica, promised)) release()
+    },
+    told(more) {
+      const epoch = Math.max(promised.epoch, more.epoch)
+      promised = { ...(isAtLeast(more, promised) ? more : promised), epoch }
+    },
     requested(request) {
       requests.set(request.replicaId, request)
       // This candidate has the pre-votes of a majority, so the logs of a majority are empty.
@@ -120,5 +125,4 @@ export function createRestrictions(
       release()
     },
   }
-  return restrictions
 }

@@ -62,14 +62,16 @@ export type Promised = { epoch: number; lastOffsetEpoch: number; lastOffset: num
 
 /** The restrictions of a voter that may have replaced a lost disk (`new-voter.ts`). */
 export type VoterRestrictions = {
-  /** Known only if the other disk is that of a second process (`stand-in.ts`). */
-  promised?: Promised | undefined
+  /** Notes what a second process may have promised in the name of this voter (`stand-in.ts`). */
+  told(promised: Promised): void
   /** Notes the request of another voter. */
   requested(request: VoteRequest): void
   /** Whether the candidate has all that the lost disk may have acknowledged. */
   supports(candidate: VoteRequest): boolean
   /** Whether the lost disk cannot have helped to elect a leader after this epoch. */
   confirmsEpoch(epoch: number): Promise<boolean>
+  /** The log has reached the high watermark of a counted fetch. */
+  caughtUp(): void
   /** The log has all committed records. This ends the restrictions if it is synced. */
   release(): void
 }

@@ -8,7 +8,6 @@ import type { StandIn } from '../../transport/links/link.ts'
 import { warnLimited } from '../../util/warnings.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import { createRestrictions, hasReached } from './new-voter.ts'
-import { isAtLeast } from './positions.ts'
 import {
   currentVoters,
   type Promised,
@@ -21,19 +20,16 @@ const BEHIND =
   'Until this one has caught up, it supports only candidates that have that metadata'
 
 const silent: VoterRestrictions = {
+  told() {},
   requested() {},
   supports: () => false,
   confirmsEpoch: async () => false,
+  caughtUp() {},
   release() {},
 }
 
 /** `directoryId` is that of the voter's key. */
 type Message = Promised & { directoryId: string }
-
-const later = (a: Promised, b: Promised = a): Promised => ({
-  ...(isAtLeast(a, b) ? a : b),
-  epoch: Math.max(a.epoch, b.epoch),
-})
 
 /** @param isStarting - the log is not open yet */
 export function createStandIn(
@@ -44,12 +40,8 @@ export function createStandIn(
   const { self, log, voterSets } = replica
 
   function restrict(promised: Promised): void {
-    const former = replica.newVoter
-    if (former === silent) return
-    // A new disk does not know what its lost disk has promised, whatever the other process says.
-    const isNewDisk = former !== undefined && former.promised === undefined
-    const all = isNewDisk ? undefined : later(promised, former?.promised)
-    replica.newVoter = createRestrictions(replica, store, all)
+    replica.newVoter ??= createRestrictions(replica, store, { isNewDisk: false })
+    replica.newVoter.told(promised)
     if (promised.epoch > replica.role().context.epoch)
       replica.send({ type: 'learned', epoch: promised.epoch, leaderId: -1, fromId: self.id })
     warnLimited({ log: replica.logger, clock: replica.clock }, promised, BEHIND)
@@ -57,9 +49,8 @@ export function createStandIn(
 
   function lacks(promised: Promised): boolean {
     const { epoch, leaderId } = replica.role().context
-    // A voter that knows the leader of an epoch casts no further vote in it. Epoch 0 has no election.
-    const mayVoteAgain =
-      epoch < promised.epoch || (epoch === promised.epoch && epoch > 0 && leaderId < 0)
+    // A voter that knows the leader of an epoch casts no further vote in it.
+    const mayVoteAgain = epoch < promised.epoch || (epoch === promised.epoch && leaderId < 0)
     return mayVoteAgain || !hasReached(replica, promised)
   }
 
@@ -78,6 +69,8 @@ export function createStandIn(
     told(bytes) {
       const { directoryId, ...promised }: Message = JSON.parse(bytes.toString())
       if (directoryId !== unknownDirectory && directoryId !== self.directoryId) return
+      // Epoch 0 has neither an election nor records.
+      if (promised.epoch === 0) return
       if (!isStarting()) {
         if (!replica.running() || !lacks(promised)) return
         restrict(promised)

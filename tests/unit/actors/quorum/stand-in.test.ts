@@ -83,6 +83,28 @@ test('a process that is about to halt neither leads, votes nor acknowledges', as
   assert.not.ok([...world.nodes.values()].some(({ told }) => told.has(offset)))
 })
 
+test('a new disk that is told of a log begins no empty cluster', async () => {
+  const { world, leader, told, third, of } = await started()
+  const promised = of(leader).promised()!
+  for (const id of [leader, told, third]) world.kill(id)
+  for (const id of [told, third]) world.wipe(id)
+  await world.start(told)
+  of(told).told(promised)
+  await world.start(third)
+  await world.clock.advance(10_000)
+  assert.is(world.leader(), undefined)
+})
+
+test('a voter that wins without records that only the other process had is no longer restricted', async () => {
+  const { world, leader, told, third, of, isRestricted } = await started()
+  const promised = JSON.parse(String(of(leader).promised()))
+  const ahead = Buffer.from(JSON.stringify({ ...promised, lastOffset: promised.lastOffset + 9 }))
+  for (const id of [leader, told, third]) of(id).told(ahead)
+  world.node(leader).quorum!.resign(promised.epoch)
+  await world.until(() => [leader, told, third].every((id) => !isRestricted(id)), 30_000)
+  assert.ok(epochOf(world.leader()!) > promised.epoch)
+})
+
 test('a dynamic voter ignores the promises of another disk, and a single voter makes none', async () => {
   const { world, told, third, of, isRestricted } = await started({ statics: false })
   world.network.isolate(told)
