@@ -1,5 +1,5 @@
 /**
- * Keeps a voter safe when a second process has its id (R23). While the two cannot reach each other, both may vote and
+ * Keeps a voter safe when a second process has its id (R25). While the two cannot reach each other, both may vote and
  * acknowledge in the name of that voter. When they meet, each sends the other its epoch and the end of its log, and
  * the younger one halts (N6).
  */

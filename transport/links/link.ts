@@ -88,7 +88,7 @@ export type Probes = {
   onChange(listener: (up: boolean) => void): void
 }
 
-/** The voter of this process, for the meeting with another process that has the same node id (R23). */
+/** The voter of this process, for the meeting with another process that has the same node id (R25). */
 export type StandIn = {
   /** The message for the other process. Undefined if this one does not run as one of several voters. */
   promised(): Buffer | undefined

@@ -291,7 +291,7 @@ export function checkQuorum(
     for (const entry of entries.slice(from)) {
       if (entry.last >= highWatermark) continue
       const holders = voters.filter(({ id, directoryId }) => {
-        // Each disk of a static voter counts, also that of a second process with its id (R23).
+        // Each disk of a static voter counts, also that of a second process with its id (R25).
         const isStatic = directoryId === unknownDirectory
         for (const [key, entries] of heldOnce) {
           const isOwn = isStatic

@@ -40,13 +40,13 @@ export const quorumMutants: Mutant[] = [
   },
   {
     name: 'a voter trusts its disk after a second process has stood in for it',
-    rules: ['R23', 'R7'],
+    rules: ['R25', 'R7'],
     patches: instead('actors/quorum/stand-in.ts', 'lacks', '() => false'),
     run: { scenario: 'second-process-stands-in' },
   },
   {
     name: 'a voter that starts forgets that a second process has stood in for it',
-    rules: ['R23', 'R7'],
+    rules: ['R25', 'R7'],
     patches: instead(
       'actors/quorum/stand-in.ts',
       'createStandIn',

@@ -4,7 +4,7 @@ const script = quietScript(46, { controllers: 3, nats: { maxPayload: 1024 * 1024
 
 export const scenario: Scenario = {
   lesson:
-    'R23: while a static voter is paused, a second process starts with its id and an empty disk, and ' +
+    'R25: while a static voter is paused, a second process starts with its id and an empty disk, and ' +
     'helps to commit a topic. The voter resumes without the topic, and the second process halts. The ' +
     'voter must not elect a node that lacks the topic, too. When it has the topic, it votes again.',
   script: { ...script, shape: { ...script.shape, areVotersStatic: true } },
@@ -24,7 +24,7 @@ export const scenario: Scenario = {
     await harness.waitFor(9_000, 'N6: the second process halts', () => second.endedBy !== undefined)
     cluster.start(behind!)
     await harness.pass(10_000)
-    harness.require(harness.ledEpoch() === -1, 'R23: no node leads without the topic')
+    harness.require(harness.ledEpoch() === -1, 'R25: no node leads without the topic')
     cluster.start(leader)
     const knows = ({ parts }: typeof leader) =>
       parts?.loader.image().topicByName('kept') !== undefined

@@ -5,7 +5,7 @@ const script = quietScript(46, { controllers: 3, nats: { maxPayload: 1024 * 1024
 
 export const scenario: Scenario = {
   lesson:
-    'R23: while a static voter is down, a second process starts with its id and helps to commit a topic. ' +
+    'R25: while a static voter is down, a second process starts with its id and helps to commit a topic. ' +
     'The voter starts, finds the older process, and halts. The operator ends that process, and starts ' +
     'the voter again. It must not elect a node that also lacks the topic. A second process that has ' +
     'reached no other voter must not hold it back.',
@@ -41,7 +41,7 @@ export const scenario: Scenario = {
     cluster.kill(leader)
     for (const node of [voter, behind]) cluster.start(node)
     await harness.pass(10_000)
-    harness.require(harness.ledEpoch() === -1, 'R23: no node leads without the topic')
+    harness.require(harness.ledEpoch() === -1, 'R25: no node leads without the topic')
     cluster.start(leader)
     const knows = ({ parts }: SimNode) => parts?.loader.image().topicByName('kept') !== undefined
     await harness.waitFor(20_000, 'all nodes have the topic', () => cluster.nodes.every(knows))

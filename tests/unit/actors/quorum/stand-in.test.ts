@@ -1,4 +1,4 @@
-/** A voter keeps the promises that a second process has made in its name, and loses no quorum over them (R23). */
+/** A voter keeps the promises that a second process has made in its name, and loses no quorum over them (R25). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { StandIn } from '../../../../transport/links/link.ts'
