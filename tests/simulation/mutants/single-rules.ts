@@ -7,6 +7,7 @@ import { instead, type Mutant, type Rule } from './mutant.ts'
 const bugsByRule: [Rule, string][] = [
   ['R10', 'a damaged voter grants its vote'],
   ['R12', 'a voter with a new disk counts as the same voter'],
+  ['R25', 'a voter trusts its disk after a second process has stood in for it'],
   ['P11', 'an ISR change ignores the partition epoch'],
   ['P20', 'a batch with a later epoch than that of the fetch is stored'],
   ['P26', 'a replica becomes eligible although the ISR can commit without it'],
