@@ -23,8 +23,12 @@ export const scenario: Scenario = {
     cluster.kill(leader)
     await harness.waitFor(9_000, 'N6: the second process halts', () => second.endedBy !== undefined)
     cluster.start(behind!)
+    let isBack = false
+    harness.scheduler.onStep(() => {
+      harness.require(isBack || harness.ledEpoch() === -1, 'R25: no node leads without the topic')
+    })
     await harness.pass(10_000)
-    harness.require(harness.ledEpoch() === -1, 'R25: no node leads without the topic')
+    isBack = true
     cluster.start(leader)
     const knows = ({ parts }: typeof leader) =>
       parts?.loader.image().topicByName('kept') !== undefined
