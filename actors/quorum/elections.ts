@@ -5,7 +5,7 @@
  * Source: KIP-595, 853, 996. A vote request can safely be retried: a voter repeats its response.
  */
 import type { QuorumContext } from '../../machines/quorum/types.ts'
-import { isSame, keyOf } from '../../machines/quorum/votes.ts'
+import { keyOf } from '../../machines/quorum/votes.ts'
 import { type CallOptions, LinkError, type RequestOrBuilder } from '../../transport/links/link.ts'
 import { Vote } from '../../transport/messages/52-vote.ts'
 import { BeginQuorumEpoch } from '../../transport/messages/53-begin-quorum-epoch.ts'
@@ -14,7 +14,7 @@ import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
 import { FETCH_VERSION, fetchRequest, MetadataFetch, withoutReplicaId } from './fetch-wire.ts'
-import { currentVoters, type RaftReplica } from './replica.ts'
+import { otherVoters, type RaftReplica } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
 const AFTER_NEW_DISK = 'a node with a new disk has no vote; samsa nodes tells how to give it one'
@@ -209,7 +209,7 @@ const endRequest = (
 })
 
 export function createElections(replica: RaftReplica): QuorumElections {
-  const { self, config, logger } = replica
+  const { config, logger } = replica
   /** Requests under way, by kind, voter and epoch. */
   const inFlight = new Set<string>()
   const begun = new Set<string>()
@@ -219,7 +219,7 @@ export function createElections(replica: RaftReplica): QuorumElections {
 
   // Keep this below the election timeout: one lost response must not cost the whole election.
   const voteTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.electionTimeoutMs / 2))
-  const others = () => currentVoters(replica).filter((voter) => !isSame(voter, self))
+  const others = () => otherVoters(replica)
   const inEpoch = (epoch: number, ...states: string[]) => {
     const { state, context } = replica.role()
     return replica.running() && context.epoch === epoch && states.includes(state)

@@ -11,13 +11,14 @@
  *
  * The restrictions end when it has the committed records, or takes part in the first election of a cluster.
  */
-import { includes, isSame, majorityOf } from '../../machines/quorum/votes.ts'
+import { includes, majorityOf } from '../../machines/quorum/votes.ts'
 import { warnLimited } from '../../util/warnings.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import { findLeaderAt } from './elections.ts'
 import { isAtLeast } from './positions.ts'
 import {
   currentVoters,
+  otherVoters,
   type Promised,
   type RaftReplica,
   type VoteRequest,
@@ -36,9 +37,6 @@ const WAITING =
 const FOUNDING =
   'a majority of the controllers have empty disks, and begin a new cluster. If this cluster has run before, stop ' +
   'them before you start a node that has its data, and follow the runbook "A lost majority"'
-
-const otherVoters = (replica: RaftReplica) =>
-  currentVoters(replica).filter((voter) => !isSame(voter, replica.self))
 
 export const hasReached = ({ log }: RaftReplica, promised: Promised): boolean =>
   isAtLeast({ lastOffsetEpoch: log.lastEpoch(), lastOffset: log.durableEndOffset() }, promised)

@@ -4,8 +4,10 @@
  * During a transition, `role` still returns the old state. So an action must read the epoch and the
  * leader from the chart's context.
  */
+
 import type { QuorumContext, QuorumEvent } from '../../machines/quorum/types.ts'
 import { supportedKraftVersions } from '../../machines/quorum/voter-changes.ts'
+import { isSame } from '../../machines/quorum/votes.ts'
 import type { Link } from '../../transport/links/link.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -58,7 +60,7 @@ export type VoteRequest = VoterLogEnd & {
 }
 
 /** A voter may have voted up to this epoch, and may have acknowledged the log up to this position. */
-export type Promised = { epoch: number; lastOffsetEpoch: number; lastOffset: number }
+export type Promised = VoterLogEnd & { epoch: number }
 
 /** The restrictions of a voter that may have replaced a lost disk (`new-voter.ts`). */
 export type VoterRestrictions = {
@@ -120,6 +122,9 @@ export type RaftReplica = {
 }
 
 export const currentVoters = ({ voterSets }: RaftReplica): Voter[] => voterSets.inForce().voters
+
+export const otherVoters = (replica: RaftReplica): Voter[] =>
+  currentVoters(replica).filter((voter) => !isSame(voter, replica.self))
 
 export const voterKeys = (replica: RaftReplica): ReplicaKey[] =>
   currentVoters(replica).map(({ id, directoryId }) => ({ id, directoryId }))
