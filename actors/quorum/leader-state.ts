@@ -54,7 +54,7 @@ export function createLeaderState(
   const { log, clock, self } = replica
   const epochStartOffset = log.endOffset()
   invariant(replica.highWatermark() <= epochStartOffset, 'R7: a new leader has all commits')
-  const progress = createReplicaStates(self, epochStartOffset)
+  const progress = createReplicaStates(self, epochStartOffset, replica.config.fetchTimeoutMs)
   const delayed = createDelayedRaftFetches(clock)
   let committed: number | undefined
   let ended = false

@@ -18,8 +18,9 @@ import {
 import { invariant } from '../../util/invariant.ts'
 import type { ReplicaKey, Voter } from './types.ts'
 
-/** No fetch is delayed this long. A later one comes from a process that still runs. */
-const LATE_MS = 10_000
+/** A process that has not fetched for this long, and for so many fetch timeouts, has ended. */
+const SILENT_MS = 10_000
+const SILENT_FETCH_TIMEOUTS = 5
 
 export type ObservedFetch = {
   replica: ReplicaKey
@@ -111,10 +112,15 @@ function reachedByMajority(endOffsets: number[], majority: number): number {
   return offset
 }
 
-export function createReplicaStates(self: ReplicaKey, epochStartOffset: number): ReplicaStates {
+export function createReplicaStates(
+  self: ReplicaKey,
+  epochStartOffset: number,
+  fetchTimeoutMs: number,
+): ReplicaStates {
   const states = new Map<string, ReplicaState>()
-  /** Incarnations that were replaced by a restart, with the time until which their late fetches are ignored. */
-  const retired = new Map<string, number>()
+  /** Incarnations that another process of their replica has replaced. */
+  const retired = new Set<string>()
+  const silentMs = Math.max(SILENT_MS, SILENT_FETCH_TIMEOUTS * fetchTimeoutMs)
   let fetchedReplicas: ReplicaKey[] = [self]
 
   const stateOf = (replica: ReplicaKey): ReplicaState | undefined =>
@@ -122,6 +128,16 @@ export function createReplicaStates(self: ReplicaKey, epochStartOffset: number):
     [...states.values()]
       .filter((state) => countsFor(replica, state.replica))
       .sort((a, b) => b.lastFetchMs - a.lastFetchMs)[0]
+
+  /**
+   * A replaced process is ignored, because its fetches may be older than a restart. It counts again once the other
+   * process is silent, which happens if that was a second process with the same id (N6).
+   */
+  const isReplaced = (last: ReplicaState, { incarnationId, nowMs }: ObservedFetch): boolean =>
+    incarnationId !== undefined &&
+    incarnationId !== last.incarnationId &&
+    retired.has(incarnationId) &&
+    nowMs - last.lastFetchMs < silentMs
 
   const hasFetched = (voter: ReplicaKey): boolean =>
     fetchedReplicas.some((each) => countsFor(voter, each))
@@ -135,12 +151,11 @@ export function createReplicaStates(self: ReplicaKey, epochStartOffset: number):
   return {
     fetched(seen) {
       const { replica, incarnationId, offset, isValid, leaderEndOffset, nowMs, wallMs } = seen
-      if (incarnationId !== undefined && nowMs < (retired.get(incarnationId) ?? -Infinity))
-        return undefined
       const last = states.get(keyOf(replica))
+      if (last !== undefined && isReplaced(last, seen)) return undefined
       invariant(leaderEndOffset >= (last?.leaderEndAtFetch ?? 0), "R6: a leader's log only grows")
       const former = incarnationId === undefined ? undefined : last?.incarnationId
-      if (former !== undefined && former !== incarnationId) retired.set(former, nowMs + LATE_MS)
+      if (former !== undefined && former !== incarnationId) retired.add(former)
       // If the replica has lost records in a restart, forget what it had acknowledged before.
       const before = isIntact(last, seen) ? last : undefined
       const acknowledged = isValid && offset !== undefined ? offset : 0

@@ -254,7 +254,7 @@ test('an observer follows the next leader before the fetch timeout, if its leade
 
 test('a fetch without a directory id does not count for a voter that has one', () => {
   const voters = [1, 2, 3].map(voterOf)
-  const progress = createReplicaStates(voterOf(1), 0)
+  const progress = createReplicaStates(voterOf(1), 0, 2_000)
   const replica = { id: 2, directoryId: ZERO_UUID }
   const times = { nowMs: 1, wallMs: 1 }
   progress.fetched({
