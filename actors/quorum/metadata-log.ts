@@ -29,6 +29,8 @@ export type MetadataLog = {
   durableEndOffset(): number
   /** The epoch of the last record in log or snapshot; 0 before the first record. */
   lastEpoch(): number
+  /** The epoch of the last record that is on disk. */
+  lastDurableEpoch(): number
   latestSnapshot(): SnapshotId | undefined
   openSnapshot(id: SnapshotId): SnapshotReader | undefined
   /** True if synced records were missing at startup. They may have been acknowledged (S2). */
@@ -107,6 +109,9 @@ export function createMetadataLog(ports: Ports): MetadataLog {
     durableEndOffset: () => stored.durableEndOffset,
     lastEpoch: () =>
       Math.max(log.latestEpoch() ?? 0, epochBefore(stored.snapshots, log.endOffset())),
+    lastDurableEpoch: () =>
+      log.epochAt(stored.durableEndOffset - 1) ??
+      epochBefore(stored.snapshots, stored.durableEndOffset),
     latestSnapshot: () => stored.snapshots.at(-1),
     openSnapshot: (id) => store.openSnapshot(id),
     isSuspect: () => log.isSuspect(),

@@ -39,7 +39,10 @@ const FOUNDING =
   'them before you start a node that has its data, and follow the runbook "A lost majority"'
 
 export const hasReached = ({ log }: RaftReplica, promised: Promised): boolean =>
-  isAtLeast({ lastOffsetEpoch: log.lastEpoch(), lastOffset: log.durableEndOffset() }, promised)
+  isAtLeast(
+    { lastOffsetEpoch: log.lastDurableEpoch(), lastOffset: log.durableEndOffset() },
+    promised,
+  )
 
 /** Call it before the first `quorum-state` is written. @returns undefined if the voter is not restricted */
 export function restrictNewVoter(

@@ -59,6 +59,23 @@ test('a voter that is behind elects a candidate that has the promised log, witho
   assert.is(world.leader()!.id, third)
 })
 
+test('a record of a later epoch keeps no promise until it is synced', async () => {
+  const { world, leader, told, third, of, isRestricted } = await started()
+  world.network.isolate(told)
+  const offset = world.append('kept')
+  await world.until(() => world.node(third).told.has(offset))
+  const promised = of(third).promised()!
+  const { disk } = world.node(told)
+  disk.syncMs = 60_000
+  world.node(leader).quorum!.resign(epochOf(world.node(leader)))
+  await world.until(() => world.node(third).disk.allBatches().at(-1)!.last > offset)
+  world.network.heal()
+  await world.until(() => disk.allBatches().at(-1)!.last > offset, 30_000)
+  assert.ok(disk.durableBatches().at(-1)!.last < offset)
+  of(told).told(promised)
+  assert.ok(isRestricted(told))
+})
+
 test('a leader steps down if the other process has reached a later epoch', async () => {
   const { world, commit, leader, of, isRestricted } = await started()
   const promised = JSON.parse(String(of(leader).promised()))
