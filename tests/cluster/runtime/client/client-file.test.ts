@@ -40,6 +40,15 @@ for (const [written, meant] of [
   })
 }
 
+test('a line of UTF-8 at the end of a file of UTF-16 is rejected, because it may ask for TLS', () => {
+  const file = join(temporaryFolder(), 'client.properties')
+  const saved = Buffer.from('\ufeffacks=all\r\n', 'utf16le')
+  writeFileSync(file, saved)
+  assert.is(readClientFile(file).properties.get('acks'), 'all')
+  writeFileSync(file, Buffer.concat([saved, Buffer.from('security.protocol=SSL\n')]))
+  assert.throws(() => readClientFile(file), /client.properties:2: .*UTF-8/)
+})
+
 test('the keys of other clients and libraries are accepted', () => {
   const others = `ssl.protocol ssl.provider ssl.providers security.providers ssl.engine.location
     ssl.ca.certificate.stores ssl.curves.list https.ca.location https.ca.pem ssl.key.location
