@@ -280,7 +280,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
   const parts = assemble(options, status, steps)
   const { replica, delivery, leader, chart, watch, abandon } = parts
   const { clusterId, self, log } = replica
-  replica.link.setStandIn?.(createStandIn(replica, options.store, () => status.phase === 'new'))
+  replica.link.setStandIn?.(createStandIn(replica, options.store, chart.hasStarted))
 
   function leaderAndEpoch() {
     const own = chart.hasStarted() ? advertisedLeader(replica) : { leaderId: -1, epoch: 0 }

@@ -64,7 +64,7 @@ export function createRestrictions(
 ): VoterRestrictions {
   const { log, clock, logger } = replica
   const others = () => otherVoters(replica)
-  /** The latest request of each voter since this start. */
+  /** The latest request of each voter since this start, or since the last promise. */
   const requests = new Map<number, VoteRequest>()
   let waitingSince: number | undefined
   let isEpochConfirmed = !isNewDisk
@@ -115,13 +115,15 @@ export function createRestrictions(
       if (hasReached(replica, promised)) release()
     },
     told(more) {
+      // A voter may have led with the other process's help since its last request.
+      if (more.lastOffset > 0) requests.clear()
       const epoch = Math.max(promised.epoch, more.epoch)
       promised = { ...(isAtLeast(more, promised) ? more : promised), epoch }
     },
     requested(request) {
       requests.set(request.replicaId, request)
       // This candidate has the pre-votes of a majority, so the logs of a majority are empty.
-      if (request.preVote || !seemsNewCluster()) return
+      if (request.preVote || request.replicaEpoch <= promised.epoch || !seemsNewCluster()) return
       logger.info({ candidateId: request.replicaId }, FOUNDING)
       release()
     },

@@ -17,7 +17,7 @@ import {
 
 const BEHIND =
   'another process with this node id may have voted or acknowledged metadata in the name of this controller. ' +
-  'Until this one has caught up, it supports only candidates that have that metadata'
+  'Until this one has caught up, it supports only candidates that have that metadata, or the best log of all controllers'
 
 const silent: VoterRestrictions = {
   told() {},
@@ -31,11 +31,11 @@ const silent: VoterRestrictions = {
 /** `directoryId` is that of the voter's key. */
 type Message = Promised & { directoryId: string }
 
-/** @param isStarting - the log is not open yet */
+/** @param hasStarted - false while the log is not open yet */
 export function createStandIn(
   replica: RaftReplica,
   store: QuorumStore,
-  isStarting: () => boolean,
+  hasStarted: () => boolean,
 ): StandIn {
   const { self, log, voterSets } = replica
 
@@ -71,9 +71,9 @@ export function createStandIn(
       if (directoryId !== unknownDirectory && directoryId !== self.directoryId) return
       // Epoch 0 has neither an election nor records.
       if (promised.epoch === 0) return
-      if (!isStarting()) {
-        if (!replica.running() || !lacks(promised)) return
-        restrict(promised)
+      if (hasStarted()) {
+        if (!lacks(promised)) return
+        if (replica.running()) restrict(promised)
       }
       // After a restart, the voter no longer knows what was promised, and counts as a new disk.
       if (!store.isNewVoter()) store.setNewVoter(true)

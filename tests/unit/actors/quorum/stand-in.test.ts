@@ -1,8 +1,11 @@
-/** A voter keeps the promises that a second process has made in its name, and loses no quorum over them (R25). */
+/** A voter keeps the promises that a second process has made in its name (R25). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { unknownDirectory } from '../../../../machines/quorum/votes.ts'
 import type { StandIn } from '../../../../transport/links/link.ts'
-import { confirmed, epochOf, quorumWorld } from './support/quorum-world.ts'
+import { linkOver } from '../../../../transport/links/rpc.ts'
+import { Vote } from '../../../../transport/messages/52-vote.ts'
+import { clusterId, confirmed, directoryOf, epochOf, quorumWorld } from './support/quorum-world.ts'
 
 async function started({ statics = true, voters = [1, 2, 3] } = {}) {
   const standIns = new Map<number, StandIn>()
@@ -74,6 +77,79 @@ test('a record of a later epoch keeps no promise until it is synced', async () =
   assert.ok(disk.durableBatches().at(-1)!.last < offset)
   of(told).told(promised)
   assert.ok(isRestricted(told))
+})
+
+test('a vote request from before the promise says nothing about the log of its sender', async () => {
+  const { world, commit, leader, told, third, of } = await started()
+  for (const id of [told, third]) world.kill(id)
+  const ownDisk = world.node(told).disk
+  world.wipe(told)
+  await world.start(told)
+  const { disk, quorum } = world.node(told)
+  const second = of(told)
+  // The second process hears the pre-votes of the former leader. Then the real voter takes over its link.
+  await world.clock.advance(10_000)
+  world.node(told).disk = ownDisk
+  await world.start(told)
+  await commit('kept')
+
+  second.told(of(told).promised()!)
+  for (const id of [told, leader]) world.kill(id)
+  Object.assign(world.node(told), { disk, quorum })
+  await quorum!.rpc.replica.link.connect()
+  await world.start(third)
+  await world.clock.advance(15_000)
+  assert.is(world.leader(), undefined)
+  await world.start(leader)
+  await world.until(() => [...world.node(third).told.values()].includes('kept'), 30_000)
+})
+
+test('a voter that is told while it shuts down is restricted at its next start', async () => {
+  const { world, commit, told, third, of, isRestricted } = await started()
+  await world.node(told).quorum!.stop()
+  of(told).told(of(third).promised()!)
+  assert.not.ok(isRestricted(told))
+  world.kill(told)
+  await commit('kept')
+  of(told).told(of(third).promised()!)
+  assert.ok(isRestricted(told))
+})
+
+test('a founder casts no vote in an epoch that the other process has reached', async () => {
+  let voter: StandIn | undefined
+  const world = quorumWorld({
+    voters: [1, 2, 3],
+    statics: true,
+    setStandIn: (own) => {
+      voter = own
+    },
+  })
+  await world.start(3)
+  const empty = { lastOffsetEpoch: 0, lastOffset: 0 }
+  voter!.told(Buffer.from(JSON.stringify({ ...empty, directoryId: unknownDirectory, epoch: 1 })))
+  const link = linkOver(world.network.link({ nodeId: 2, incarnationId: 'candidate' }, clusterId))
+  await link.connect()
+  async function isGranted(replicaEpoch: number) {
+    const candidate = { replicaId: 2, replicaDirectoryId: directoryOf(2), replicaEpoch }
+    const partitions = [
+      {
+        ...empty,
+        ...candidate,
+        partitionIndex: 0,
+        voterDirectoryId: unknownDirectory,
+        preVote: false,
+      },
+    ]
+    const request = {
+      clusterId,
+      voterId: 3,
+      topics: [{ topicName: '__cluster_metadata', partitions }],
+    }
+    const response = link.call(Vote, 2, 3, request, { timeoutMs: 500, lane: 'control' })
+    await world.clock.advance(400)
+    return (await response).topics[0]!.partitions[0]!.voteGranted
+  }
+  assert.equal([await isGranted(1), await isGranted(2)], [false, true])
 })
 
 test('a leader steps down if the other process has reached a later epoch', async () => {

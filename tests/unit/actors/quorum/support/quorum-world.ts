@@ -22,7 +22,7 @@ import { topicConfigRecord } from '../../../../support/metadata-records.ts'
 import { type FakeDisk, fakeDisk } from './fake-disk.ts'
 import { type FakeNetwork, fakeNetwork } from './fake-network.ts'
 
-const clusterId = 'xtzWWN4bTjitpL3kfd9s5g'
+export const clusterId = 'xtzWWN4bTjitpL3kfd9s5g'
 
 export type Node = {
   id: number
