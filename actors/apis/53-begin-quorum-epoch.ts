@@ -7,6 +7,7 @@
 
 import { BeginQuorumEpoch } from '../../transport/messages/53-begin-quorum-epoch.ts'
 import type { Response } from '../../transport/protocol/api.ts'
+import { otherVoters } from '../quorum/replica.ts'
 import type { QuorumHost } from '../quorum/rpc.ts'
 import {
   checkRequest,
@@ -16,6 +17,11 @@ import {
   quorumResponse,
 } from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
+
+const SECOND_QUORUM =
+  'another node leads the metadata quorum, although this node has led as its only voter, so their metadata does not ' +
+  'match. Stop this node. If it has replaced a disk and was formatted with --standalone, give it empty log.dirs, and ' +
+  'format them with --no-initial-controllers'
 
 export const handleBeginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHost>(
   BeginQuorumEpoch,
@@ -32,6 +38,9 @@ export const handleBeginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHos
     )
     if (rejection) return rejection
     const { leaderId, leaderEpoch: epoch } = asked
+    // It must not halt here: each restart would raise its epoch, until the real voters followed it.
+    if (rpc.leadership() !== undefined && otherVoters(replica).length === 0)
+      replica.logger.error({ leaderId, epoch }, SECOND_QUORUM)
     replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
     rpc.noteLeader(leaderId, epoch, caller.incarnationId)
