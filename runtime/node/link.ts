@@ -40,7 +40,7 @@ export async function linkOf(ports: LinkPorts): Promise<Link> {
     const { nodeId } = self
     halt(
       new UserError(
-        `another process of cluster ${clusterId} runs as node ${nodeId}: end that one, or give this one a node.id and newly formatted log.dirs of its own`,
+        `another process of cluster ${clusterId} runs as node ${nodeId}. Either of the two may be the real node, so keep the log.dirs of both, and follow the runbook "Two processes with one node id"`,
       ),
     )
   }

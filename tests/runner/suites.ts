@@ -129,6 +129,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/runtime/advice/more-static-voters.test.ts': { needs: 'waits', seconds: 30 },
   'tests/cluster/runtime/advice/new-addresses.test.ts': { needs: 'waits', seconds: 35 },
   'tests/cluster/runtime/advice/processes.test.ts': { seconds: 15 },
+  'tests/cluster/runtime/advice/second-quorum.test.ts': { seconds: 6 },
+  'tests/cluster/runtime/advice/copied-node.test.ts': { needs: 'waits', seconds: 10 },
   'tests/cluster/runtime/client/client-file.test.ts': { run: 'ci' },
   'tests/cluster/runtime/client/group.test.ts': { needs: 'waits', seconds: 10 },
   'tests/cluster/runtime/metrics/failures.test.ts': { needs: 'waits', seconds: 35 },
