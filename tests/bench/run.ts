@@ -83,7 +83,7 @@ const program = new Command('npm run bench --')
   )
   .option(
     '--headline',
-    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: up to 85 minutes',
+    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: 45 to 100 minutes',
   )
   .option('--add', 'with --headline --workload: put these trials into the stored results and pages')
   .option(

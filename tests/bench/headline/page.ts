@@ -255,7 +255,7 @@ export const pageOf = (results: Results): string => `# Benchmark
 
 ${GENERATED}
 
-All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The table below lists the trials that ran separately.' : ''}
+All figures come from one run of \`npm run bench -- --headline\`, which takes 45 to 100 minutes, depending on the machine.${results.added ? ' The table below lists the trials that ran separately.' : ''}
 The benchmark needs Linux, Java 25, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}
