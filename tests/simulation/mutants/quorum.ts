@@ -50,7 +50,10 @@ export const quorumMutants: Mutant[] = [
     patches: instead(
       'actors/quorum/stand-in.ts',
       'createStandIn',
-      '(replica, store) => original(replica, store, () => false)',
+      `(replica, store, hasStarted) => {
+        const voter = original(replica, store, hasStarted)
+        return { ...voter, told: (bytes) => void (hasStarted() && voter.told(bytes)) }
+      }`,
     ),
     run: { scenario: 'voter-returns-to-its-stand-in' },
   },
