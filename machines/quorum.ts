@@ -97,6 +97,7 @@ export const quorum = setup({
     claimLeadership: effect(),
     stopLeading: effect(),
     endEpoch: effect(),
+    reportForeignLeader: effect(),
     unexpected: effect(),
     adoptEpoch: assign(({ context, event }) => {
       const epoch = epochOf(event)
@@ -114,7 +115,11 @@ export const quorum = setup({
       voted: context.self,
     })),
     takeLead: assign(({ context }) => ({ leaderId: context.self.id, retries: 0 })),
-    forgetLeader: assign({ leaderId: nobody, nextTimeoutMs: 0 }),
+    forgetLeader: assign(({ context }) => ({
+      leaderId: nobody,
+      nextTimeoutMs: 0,
+      resignedEpoch: context.epoch,
+    })),
     drawElectionTimeout: assign(({ context }) => {
       const { seed, value } = draw(context.seed)
       const drawn = Math.round(context.timing.electionTimeoutMs * (1 + value))
@@ -218,7 +223,10 @@ export const quorum = setup({
         guard: or([not('namesLeader'), 'namesOurLeader']),
         description: 'This node learns nothing new.',
       },
-      { actions: 'unexpected', description: 'An epoch cannot have two leaders.' },
+      {
+        actions: 'reportForeignLeader',
+        description: 'An epoch has one leader, so this one leads another cluster.',
+      },
     ],
     fetched: { description: 'A late response of a former leader.' },
     leaderGone: { description: 'The node already looks for the leader, or no longer follows it.' },

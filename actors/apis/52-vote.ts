@@ -25,15 +25,19 @@ export const handleVote = handler<typeof Vote, QuorumHost>(
     const { rpc } = host.quorum
     const { replica } = rpc
     const rejected = { voteGranted: false }
+    const claimOf = (asked: Partition) => ({
+      epoch: epochOf(asked),
+      addressee: { id: request.voterId, directoryId: asked.voterDirectoryId },
+    })
     const { partition: asked, rejection } = checkRequest(
       replica,
       caller,
       request,
-      epochOf,
+      claimOf,
       rejected,
     )
     if (rejection) return rejection
-    if (!isAddressee(replica, { id: request.voterId, directoryId: asked.voterDirectoryId })) {
+    if (!isAddressee(replica, claimOf(asked).addressee)) {
       return quorumResponse(replica, caller, 'INVALID_VOTER_KEY', rejected)
     }
     return quorumResponse(replica, caller, 'NONE', { voteGranted: decide(rpc, asked) })

@@ -20,13 +20,12 @@ export const handleEndQuorumEpoch = handler<typeof EndQuorumEpoch, QuorumHost>(
   { versions: [0, 1], needs: { 'Cluster:ClusterAction': true } },
   (request, caller, host): Response<typeof EndQuorumEpoch> => {
     const { replica } = host.quorum.rpc
-    const { partition: asked, rejection } = checkRequest(
-      replica,
-      caller,
-      request,
-      epochOfLeader,
-      {},
-    )
+    const claimOf = (asked: Partition) => ({
+      epoch: epochOfLeader(asked),
+      addressee: successors(asked).find(({ id }) => id === replica.self.id),
+      isFromLeader: true,
+    })
+    const { partition: asked, rejection } = checkRequest(replica, caller, request, claimOf, {})
     if (rejection) return rejection
     const { leaderId, leaderEpoch: epoch } = asked
     const place = successorRank(replica.self, asked)
@@ -37,10 +36,14 @@ export const handleEndQuorumEpoch = handler<typeof EndQuorumEpoch, QuorumHost>(
   (_, error) => quorumFailure(error),
 )
 
+const successors = ({ preferredCandidates }: Partition): ReplicaKey[] =>
+  preferredCandidates.map(({ candidateId: id, candidateDirectoryId: directoryId }) => ({
+    id,
+    directoryId,
+  }))
+
 /** v0 names node ids, v1 node ids with directory ids. */
 function successorRank(self: ReplicaKey, requested: Partition): number {
-  const byKey = requested.preferredCandidates.findIndex((candidate) =>
-    isSame(self, { id: candidate.candidateId, directoryId: candidate.candidateDirectoryId }),
-  )
+  const byKey = successors(requested).findIndex((successor) => isSame(self, successor))
   return byKey >= 0 ? byKey : requested.preferredSuccessors.indexOf(self.id)
 }

@@ -39,6 +39,9 @@ export type QuorumStore = {
   /** Whether this disk may have replaced that of a voter, and has not caught up yet (R23). */
   isNewVoter(): boolean
   setNewVoter(isNew: boolean): void
+  /** Whether this disk has begun a quorum beside the one that its node belongs to (R10). */
+  isSecondQuorum(): boolean
+  markSecondQuorum(): void
   /** Complete snapshots, oldest first. */
   snapshots(): SnapshotId[]
   openSnapshot(id: SnapshotId): SnapshotReader | undefined

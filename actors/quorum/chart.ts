@@ -1,6 +1,6 @@
 /** Runs the chart of one quorum replica, and connects its actions to the other parts. */
 
-import { isOnlyVoter } from '../../machines/quorum/rules.ts'
+import { isOnlyVoter, leaderOf } from '../../machines/quorum/rules.ts'
 import type { QuorumContext, QuorumEvent, QuorumInput } from '../../machines/quorum/types.ts'
 import { quorum } from '../../machines/quorum.ts'
 import { invariant } from '../../util/invariant.ts'
@@ -13,6 +13,7 @@ import type { RaftFetcher } from './fetcher.ts'
 import type { LeaderRole } from './leader-role.ts'
 import type { PersistedState } from './persisted-state.ts'
 import type { QuorumRole, RaftReplica } from './replica.ts'
+import { reportForeignLeader } from './same-log.ts'
 
 export type QuorumChart = {
   start(input: QuorumInput): void
@@ -98,6 +99,7 @@ export function createChart(parts: Parts): QuorumChart {
         logger.info({ epoch: context.epoch }, 'this node leads the metadata quorum'),
       stopLeading: () => leader.end('this replica no longer leads the metadata quorum'),
       endEpoch: ({ context }) => elections.endEpoch(context, leader.takeSuccessors()),
+      reportForeignLeader: ({ event }) => reportForeignLeader(replica, leaderOf(event)),
       unexpected: ({ context, event }) =>
         invariant(false, 'R4: at most one leader an epoch', { ...event, epoch: context.epoch }),
     },

@@ -25,7 +25,7 @@ import {
 } from './fetch-wire.ts'
 import type { ReadAhead } from './read-ahead.ts'
 import type { RaftReplica } from './replica.ts'
-import { hasSameLog } from './same-log.ts'
+import { compareLogs, isOtherLog, mayTruncateFor } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
 export type RaftFetcher = {
@@ -120,9 +120,9 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   const { replica, leaderId, epoch, isCurrent } = following
   const { log, config, logger } = replica
   if (replica.changedVoters !== undefined) {
-    const isSame = await hasSameLog(replica, leaderId, epoch)
-    if (isSame === false) replica.halt(replica.changedVoters?.rejection)
-    if (!isSame || !isCurrent()) return 'failed'
+    const comparison = await compareLogs(replica, leaderId, epoch)
+    if (isOtherLog(comparison)) replica.halt(replica.changedVoters?.rejection)
+    if (comparison !== 'same' || !isCurrent()) return 'failed'
     replica.changedVoters = undefined
   }
   const mayCount = replica.newVoter === undefined || (await replica.newVoter.confirmsEpoch(epoch))
@@ -182,6 +182,7 @@ async function applyResponse(
   const { log, logger } = replica
   const { divergingEpoch, snapshotId, records, highWatermark } = partition
   if (divergingEpoch.epoch >= 0) {
+    if (!(await mayTruncateFor(replica, leaderId, epoch)) || !isCurrent()) return 'failed'
     const before = log.endOffset()
     log.truncateToDivergence(divergingEpoch, replica.highWatermark())
     const after = log.endOffset()

@@ -36,6 +36,7 @@ import {
   type RaftReplica,
   voterKeys,
 } from './replica.ts'
+import { refuseSecondQuorum } from './rivals.ts'
 import type { QuorumRpc } from './rpc.ts'
 import { hasForeignLeader } from './same-log.ts'
 import { createStandIn } from './stand-in.ts'
@@ -304,6 +305,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     role: chart.role,
     async start() {
       invariant(status.phase === 'new', 'a quorum replica starts once')
+      refuseSecondQuorum(replica)
       await log.open()
       const { changedVoters } = replica
       if (changedVoters && (await hasForeignLeader(replica))) throw changedVoters.rejection

@@ -5,6 +5,7 @@ import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { LeaderState } from './leader-state.ts'
 import { advertisedLeader, type RaftReplica, voterEndpoints } from './replica.ts'
+import { type Claim, rejectsRival } from './rivals.ts'
 import type { ReplicaKey } from './types.ts'
 
 export type QuorumRpc = {
@@ -89,53 +90,22 @@ export const quorumFailure = (error: ErrorName) => ({
   nodeEndpoints: [],
 })
 
-/**
- * The replicas that have logged the warning in `rejectRival`. It is logged only once, because the
- * rejected node repeats its requests.
- */
-const warned = new WeakSet<RaftReplica>()
-
-/**
- * Whether this node is the only static voter. If so, it is the only node that can lead or add
- * voters, and every other candidate must be rejected.
- */
-function isOnlyStaticVoter({ voterSets, self }: RaftReplica): boolean {
-  const { voters } = voterSets.inForce()
-  return voterSets.kraftVersion() === 0 && voters.length === 1 && voters[0]?.id === self.id
-}
-
-/**
- * Rejects a node that wants to lead although this node is the only voter. Kafka would follow that
- * node, and so mix the logs of two clusters.
- */
-function rejectRival(replica: RaftReplica) {
-  if (!warned.has(replica)) {
-    replica.logger.warn(
-      {},
-      'this node is the only voter, and rejects another that wants to lead; stop the nodes whose controller.quorum.voters names further voters. samsa nodes add-controller adds a voter',
-    )
-  }
-  warned.add(replica)
-  return quorumFailure('INCONSISTENT_VOTER_SET')
-}
-
-/**
- * The checks that Vote, BeginQuorumEpoch and EndQuorumEpoch begin with.
- * @param epochOf - the epoch that the request names; negative if the request is malformed
- */
+/** The checks that Vote, BeginQuorumEpoch and EndQuorumEpoch begin with. */
 export function checkRequest<P, E extends object>(
   replica: RaftReplica,
   context: RequestContext,
   request: { clusterId: string | null; topics: Topics<P> },
-  epochOf: (request: NoInfer<P>) => number,
+  claimOf: (partition: NoInfer<P>) => Claim,
   extra: E,
 ) {
   if (!isOwnCluster(replica, request))
     return { rejection: quorumFailure('INCONSISTENT_CLUSTER_ID') }
   const partition = onlyPartition(request.topics)
   if (partition === undefined) return { rejection: quorumFailure('INVALID_REQUEST') }
-  if (isOnlyStaticVoter(replica)) return { rejection: rejectRival(replica) }
-  const epoch = epochOf(partition)
+  const claim = claimOf(partition)
+  // This response names no epoch and no leader, which the other quorum would follow.
+  if (rejectsRival(replica, claim)) return { rejection: quorumFailure('INCONSISTENT_VOTER_SET') }
+  const { epoch } = claim
   if (epoch >= 0 && epoch >= replica.role().context.epoch) return { partition }
   const error = epoch < 0 ? 'INVALID_REQUEST' : 'FENCED_LEADER_EPOCH'
   return { rejection: quorumResponse(replica, context, error, extra) }

@@ -1,17 +1,22 @@
 /**
  * Checks that the leader has the log of this replica's cluster.
  *
- * If an operator adds voters to `controller.quorum.voters`, the new voters may be a majority. They can
- * then elect a leader without any former voter, and start an empty cluster with the same cluster id.
- * Epochs and offsets do not reveal this. Before the replica follows a leader, it therefore compares one
- * of its oldest batches with the leader's batch.
+ * A second cluster can get the same cluster id: from voters that were added to `controller.quorum.voters` and are a
+ * majority, or from a new disk that was formatted with `--standalone` (R10). Epochs and offsets do not reveal this, so
+ * the replica compares one of its oldest batches with the leader's batch.
  *
  * Kafka does not check this, and mixes the two logs.
  */
-import { crc, nextOffset, partitionLeaderEpoch } from '../../transport/records/batch.ts'
+import { crc, partitionLeaderEpoch } from '../../transport/records/batch.ts'
+import { warnLimited } from '../../util/warnings.ts'
 import { sendFetch } from './elections.ts'
 import { fetchRequest } from './fetch-wire.ts'
 import { currentVoters, type RaftReplica } from './replica.ts'
+
+const FOREIGN_LEADER =
+  'this node does not follow a leader whose metadata belongs to another cluster with the same id. If that leader has ' +
+  'replaced a disk, stop it, empty its data directories, and format them with --no-initial-controllers. If this node ' +
+  'is left from an earlier cluster, do that with this node'
 
 /**
  * The `maxBytes` that fetches exactly one batch. With a `maxBytes` of 1, the leader would send no
@@ -31,26 +36,53 @@ async function fetchOneBatch(replica: RaftReplica, to: number, position: typeof 
   return response?.responses[0]?.partitions[0]
 }
 
-/** @returns undefined if the leader gave no valid response */
-export async function hasSameLog(replica: RaftReplica, leaderId: number, epoch: number) {
+/**
+ * 'foreign' is certain, because logs of one cluster cannot differ like this (R5). With 'differs', this replica's batch
+ * may also be one that was never committed.
+ */
+type Comparison = 'same' | 'differs' | 'foreign' | 'noResponse'
+
+export async function compareLogs(
+  replica: RaftReplica,
+  leaderId: number,
+  epoch: number,
+): Promise<Comparison> {
   const { log } = replica
   const batchAt = (offset: number) =>
     offset < log.endOffset() ? log.read(offset, ONE_BATCH, log.endOffset()) : undefined
-  // Compare the second batch of the log. The first batch is not suitable, because the leader may
-  // respond to a fetch for it with a snapshot.
-  const first = batchAt(log.startOffset())
-  const second = first && batchAt(nextOffset(first, 0))
-  if (first === undefined || second === undefined) return true
-  const [fetchOffset, lastFetchedEpoch] = [nextOffset(first, 0), partitionLeaderEpoch(first, 0)]
-  if (lastFetchedEpoch > epoch) return false
-  const ownCrc = crc(second, 0)
+  // Fetch the batch of the second record, because the leader may respond to a fetch for the first one with a snapshot.
+  const fetchOffset = log.startOffset() + 1
+  const [first, second] = [batchAt(fetchOffset - 1), batchAt(fetchOffset)]
+  if (first === undefined || second === undefined) return 'same'
+  const lastFetchedEpoch = partitionLeaderEpoch(first, 0)
+  if (lastFetchedEpoch > epoch) return 'differs'
+  const own = { crc: crc(second, 0), epoch: partitionLeaderEpoch(second, 0) }
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
   const response = await fetchOneBatch(replica, leaderId, position)
-  if (response?.errorCode !== 0) return undefined
+  if (response?.errorCode !== 0) return 'noResponse'
   // The leader has already replaced these records by a snapshot. A newly started cluster would not have
   // done that yet, so assume that it is the same cluster.
-  if (response.snapshotId.endOffset >= 0) return true
-  return !!response.records?.length && crc(response.records, 0) === ownCrc
+  if (response.snapshotId.endOffset >= 0) return 'same'
+  if (!response.records?.length) return 'differs'
+  if (crc(response.records, 0) === own.crc) return 'same'
+  const leaderEpoch = partitionLeaderEpoch(response.records, 0)
+  return leaderEpoch === own.epoch || leaderEpoch < lastFetchedEpoch ? 'foreign' : 'differs'
+}
+
+export const isOtherLog = (comparison?: Comparison): boolean =>
+  comparison === 'differs' || comparison === 'foreign'
+
+/** The replica ignores such a leader, so the real voters can elect their own. */
+export function reportForeignLeader(replica: RaftReplica, leaderId: number): void {
+  const { logger, clock } = replica
+  warnLimited({ log: logger, clock }, { leaderId }, FOREIGN_LEADER, String(leaderId))
+}
+
+/** Whether the replica may remove records that this leader lacks. Another cluster's leader lacks committed ones. */
+export async function mayTruncateFor(replica: RaftReplica, leaderId: number, epoch: number) {
+  const comparison = await compareLogs(replica, leaderId, epoch)
+  if (comparison === 'foreign') reportForeignLeader(replica, leaderId)
+  return comparison === 'same' || comparison === 'differs'
 }
 
 /**
@@ -61,7 +93,7 @@ export async function hasForeignLeader(replica: RaftReplica): Promise<boolean> {
   const others = currentVoters(replica).filter(({ id }) => id !== replica.self.id)
   const results = others.map(async ({ id }) => {
     const leader = (await fetchOneBatch(replica, id, AT_THE_START))?.currentLeader
-    return leader?.leaderId === id ? hasSameLog(replica, id, leader.leaderEpoch) : undefined
+    return leader?.leaderId === id ? compareLogs(replica, id, leader.leaderEpoch) : undefined
   })
-  return (await Promise.all(results)).includes(false)
+  return (await Promise.all(results)).some(isOtherLog)
 }

@@ -48,8 +48,12 @@ export function mayVote({ epoch, leaderId, voted }: QuorumContext, event: Quorum
 }
 
 /** An epoch has one leader, so never follow a second one (R4). */
-export const mayFollow = ({ self, epoch, leaderId }: QuorumContext, event: QuorumEvent): boolean =>
+export const mayFollow = (
+  { self, epoch, leaderId, resignedEpoch }: QuorumContext,
+  event: QuorumEvent,
+): boolean =>
   epochOf(event) === epoch &&
+  epoch !== resignedEpoch &&
   leaderOf(event) !== nobody &&
   leaderOf(event) !== self.id &&
   (leaderId === nobody || leaderOf(event) === leaderId)

@@ -50,6 +50,8 @@ export type QuorumContext = Omit<QuorumInput, 'firstTimeoutMs'> & {
   retries: number
   /** This follower has had a valid response from its leader, so it is in contact. */
   fetched: boolean
+  /** This node has led that epoch, although `leaderId` no longer says so. */
+  resignedEpoch?: number
 }
 
 export type QuorumEvent =

@@ -31,7 +31,7 @@ import {
   writeMetaProperties,
 } from '../files/meta-properties.ts'
 import { replaceFile } from '../files/small-files.ts'
-import { newVoterFile } from '../quorum/new-voter.ts'
+import { newVoterFile } from '../quorum/markers.ts'
 import { listSnapshots, snapshotFileName } from '../quorum/snapshots.ts'
 import {
   BOOTSTRAP_CHECKPOINT,

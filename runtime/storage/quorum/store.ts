@@ -40,7 +40,7 @@ import type { Directories } from '../store/log-dirs.ts'
 import { METADATA_PARTITION } from '../store/partition-dirs.ts'
 import { closeShared, createShared } from '../store/shared.ts'
 import { REWRITE_VOTE } from './lost-votes.ts'
-import { newVoterFile } from './new-voter.ts'
+import { newVoterFile, secondQuorumFile } from './markers.ts'
 import { QUORUM_STATE, quorumStateWriter, readQuorumState } from './quorum-state.ts'
 import {
   createSnapshot,
@@ -128,6 +128,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     writeState: votes.write,
     writeStateLater: votes.writeLater,
     ...newVoterFile(disk, path),
+    ...secondQuorumFile(disk, path),
     ...snapshotsOf(state),
     async closeCleanly() {
       await votes.written()

@@ -26,7 +26,7 @@ export const quorumMutants: Mutant[] = [
     name: 'a static voter forgets at a restart that its disk is new',
     rules: ['R23'],
     patches: instead(
-      'runtime/storage/quorum/new-voter.ts',
+      'runtime/storage/quorum/markers.ts',
       'newVoterFile',
       '() => { let isNew = false; return { isNewVoter: () => isNew, setNewVoter(to) { isNew = to } } }',
     ),

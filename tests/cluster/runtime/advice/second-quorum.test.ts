@@ -1,34 +1,61 @@
 /** A new disk that is formatted with --standalone begins a quorum of its own, with the cluster's id. */
 import { rmSync } from 'node:fs'
 import * as assert from 'uvu/assert'
-import { until } from '../../../support/hang.ts'
 import { ready } from '../../../support/launch/nodes.ts'
-import { killAll } from '../../../support/processes.ts'
+import { endOf, killAll, type Program } from '../../../support/processes.ts'
 import { realSuite } from '../../../support/real-suite.ts'
 import { nodeFiles } from './quorum-files.ts'
 
 const test = realSuite('a second quorum')
 
-test('the node names the cause when the real leader reaches it, and joins by the advice', async () => {
+/** Node 3 is stopped, and has a disk that was formatted with --standalone. */
+async function withStandaloneDisk() {
   const files = await nodeFiles()
   files.write([1, 2, 3], files.servers([1, 2, 3]))
   await files.format([1, 2, 3])
-  const nodes = [1, 2, 3].map(files.start)
-  await ready(nodes)
-  await nodes[2]!.stop()
+  const [first, second, third] = [1, 2, 3].map(files.start)
+  await ready([first!, second!, third!])
+  await third!.stop()
   await files.order(1)
-
   rmSync(files.data(3), { recursive: true })
   await files.format([3], '--standalone')
-  const alone = files.start(3)
-  const advice = /another node leads.*--standalone.*--no-initial-controllers/
-  await until(() => alone.errors.some((line) => advice.test(line)))
-  await killAll([alone])
+  return { files, others: [first!, second!] }
+}
+
+async function endsWithAdvice(node: Program): Promise<void> {
+  assert.is(await endOf(node), 1)
+  const errors = node.errors.join('\n')
+  assert.match(errors, /formatted with --standalone.*--no-initial-controllers/)
+  assert.not.match(errors, 'bug')
+}
+
+test('the node ends when the real leader reaches it, starts no more, and joins by the advice', async () => {
+  const { files } = await withStandaloneDisk()
+  await endsWithAdvice(files.start(3))
+  const again = files.start(3)
+  await endsWithAdvice(again)
+  assert.not.match(again.errors.join('\n'), 'this node leads')
 
   rmSync(files.data(3), { recursive: true })
   await files.format([3], '--no-initial-controllers')
   await ready([files.start(3)])
   assert.equal(await files.orders(3), ['acknowledged'])
+})
+
+test('nodes that start after it has reached a newer epoch keep their topics', async () => {
+  const { files, others } = await withStandaloneDisk()
+  await killAll(others)
+  for (let starts = 0; starts < 4; starts++) {
+    const earlier = files.start(3)
+    await ready([earlier])
+    await earlier.stop()
+  }
+  const alone = files.start(3)
+  await ready([alone])
+
+  await ready([1, 2].map(files.start))
+  await endsWithAdvice(alone)
+  assert.equal(await files.orders(1), ['acknowledged'])
 })
 
 test.run()

@@ -91,6 +91,7 @@ const effects = [
   'claimLeadership',
   'stopLeading',
   'endEpoch',
+  'reportForeignLeader',
   'unexpected',
 ] as const
 

@@ -53,6 +53,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
   let durableEnd = 0
   let broken = false
   let isNewVoter = false
+  let isSecondQuorum = false
   let quorumState: QuorumState | undefined
   const snapshots = new Map<string, { id: SnapshotId; bytes: Buffer }>()
   const keyOf = ({ offset, epoch }: SnapshotId) => `${offset}-${epoch}`
@@ -229,6 +230,10 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     isNewVoter: () => isNewVoter,
     setNewVoter(isNew) {
       isNewVoter = isNew
+    },
+    isSecondQuorum: () => isSecondQuorum,
+    markSecondQuorum() {
+      isSecondQuorum = true
     },
     writeStateLater: async (next) => store.writeState(next),
     snapshots: () =>

@@ -219,11 +219,11 @@ export function quorumWorld(options: WorldOptions): World {
       const started = quorum.start()
       // Opening the log takes a few turns of the clock.
       let isUp = false
-      const up = started.then(() => {
+      void Promise.allSettled([started]).then(() => {
         isUp = true
       })
       while (!isUp && (await clock.step())) {}
-      await up
+      await started
     },
     async startAll() {
       for (const id of nodes.keys()) await world.start(id)

@@ -1,0 +1,78 @@
+/**
+ * The only voter of a quorum gets the requests of an election, so a second quorum has the same cluster id (R10).
+ * In Kafka, the quorum with the older epoch follows the other one, and their logs mix.
+ */
+import { includes, isSame } from '../../machines/quorum/votes.ts'
+import { UserError } from '../../util/user-error.ts'
+import { warnLimited } from '../../util/warnings.ts'
+import type { RaftReplica } from './replica.ts'
+import type { ReplicaKey } from './types.ts'
+
+const MORE_STATIC_VOTERS =
+  'this node is the only voter, and rejects another that wants to lead; stop the nodes whose controller.quorum.voters names further voters. samsa nodes add-controller adds a voter'
+
+const SECOND_QUORUM =
+  'this node was formatted with --standalone, but belongs to another quorum with the same cluster id. ' +
+  'If it has replaced a disk, empty its data directories, and format them with --no-initial-controllers. ' +
+  'If the other nodes are left from an earlier cluster, stop them'
+
+/** What a Vote, BeginQuorumEpoch or EndQuorumEpoch says about its sender's quorum. */
+export type Claim = {
+  /** Negative if the request is malformed. */
+  epoch: number
+  /** The key that the sender has for this node, if the request names one. */
+  addressee: ReplicaKey | undefined
+  isFromLeader?: boolean
+}
+
+/**
+ * This node has begun its quorum alone, and is alone still. The first voters matter, because an outdated voter of a
+ * shrunk or recovered quorum may know a former disk of this node. A damaged log may have lost the added voters.
+ */
+const isLoneFounder = ({ voterSets, self, log }: RaftReplica): boolean =>
+  voterSets.kraftVersion() > 0 &&
+  !log.isSuspect() &&
+  [voterSets.before(0), voterSets.inForce()].every(
+    ({ voters }) => voters.length === 1 && includes(voters, self),
+  )
+
+/** The sender knows this node with another disk, or was elected without this node. */
+function contradictsFounder({ self, role }: RaftReplica, claim: Claim): boolean {
+  const { epoch, addressee, isFromLeader = false } = claim
+  if (addressee?.id === self.id && !isSame(addressee, self)) return true
+  const { context } = role()
+  return isFromLeader && context.leaderId === self.id && epoch >= context.epoch
+}
+
+/** Only this node can lead or add voters. */
+function isOnlyStaticVoter({ voterSets, self }: RaftReplica): boolean {
+  const { voters } = voterSets.inForce()
+  return voterSets.kraftVersion() === 0 && voters.length === 1 && voters[0]?.id === self.id
+}
+
+/** @throws UserError if this disk has met the leader of the other quorum */
+export function refuseSecondQuorum({ snapshots: store }: RaftReplica): void {
+  if (store.isSecondQuorum())
+    throw new UserError(
+      `${SECOND_QUORUM}, and remove the file samsa-second-quorum from __cluster_metadata-0`,
+    )
+}
+
+/**
+ * Whether the sender belongs to another quorum. If it leads that quorum, it has a majority, and a founder halts.
+ * The disk remembers that, because each restart would raise this node's epoch, until the others took it for their leader.
+ */
+export function rejectsRival(replica: RaftReplica, claim: Claim): boolean {
+  const isFounder = isLoneFounder(replica) && contradictsFounder(replica, claim)
+  if (!isFounder && !isOnlyStaticVoter(replica)) return false
+  if (isFounder && claim.isFromLeader) {
+    replica.spawn(async () => {
+      replica.snapshots.markSecondQuorum()
+      refuseSecondQuorum(replica)
+    })
+  } else {
+    const advice = isFounder ? SECOND_QUORUM : MORE_STATIC_VOTERS
+    warnLimited({ log: replica.logger, clock: replica.clock }, {}, advice, 'rival')
+  }
+  return true
+}

@@ -1,0 +1,160 @@
+/** A new disk that is formatted with --standalone begins a second quorum with the cluster's id (R10). */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { handleBeginQuorumEpoch } from '../../../../actors/apis/53-begin-quorum-epoch.ts'
+import { ownCaller } from '../../../../actors/requests/node-caller.ts'
+import { silentLogger } from '../../../../runtime/system/logging.ts'
+import type { BeginQuorumEpoch } from '../../../../transport/messages/53-begin-quorum-epoch.ts'
+import type { Response } from '../../../../transport/protocol/api.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { UserError } from '../../../../util/user-error.ts'
+import { writeBootstrapSnapshot } from '../../../support/metadata-bytes.ts'
+import {
+  confirmed,
+  directoryOf,
+  epochOf,
+  quorumWorld,
+  voterOf,
+  type World,
+} from './support/quorum-world.ts'
+
+const ORDERS = Array.from({ length: 10 }, (_, at) => `order ${at}`)
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
+
+const knows = (world: World, id: number, name: string) =>
+  [...world.node(id).told.values()].includes(name)
+
+const bytesOf = (world: World, id: number) =>
+  world
+    .node(id)
+    .disk.allBatches()
+    .map(({ bytes }) => bytes.toString('hex'))
+
+async function commit(world: World, name: string, ids: number[]): Promise<void> {
+  await confirmed(world, 30_000)
+  world.append(name)
+  await world.until(() => ids.every((id) => knows(world, id, name)))
+}
+
+/** Voter 3 is stopped, and its new disk names only itself as a voter. */
+async function withStandaloneDisk(seed: number): Promise<World> {
+  const voters = [1, 2, 3]
+  const world = quorumWorld({ voters, observers: [4], seed })
+  await world.startAll()
+  for (const name of ORDERS) await commit(world, name, [...voters, 4])
+  world.kill(3)
+  world.wipe(3)
+  const { store } = world.node(3).disk
+  writeBootstrapSnapshot(store.createSnapshot({ offset: 0, epoch: 0 }), {
+    voters: [{ ...voterOf(3), directoryId: store.directoryId }],
+    nowMs: world.clock.now(),
+  })
+  return world
+}
+
+/** Starts node 3 so often that it leads this epoch. */
+async function leadAlone(world: World, epoch: number): Promise<void> {
+  for (let next = 1; next <= epoch; next++) {
+    if (next > 1) world.kill(3)
+    await world.start(3)
+    await world.until(() => world.node(3).leaders.at(-1) === `3@${next}`)
+  }
+}
+
+async function goesOnWithoutNode3(world: World): Promise<void> {
+  await world.until(() => [...world.nodes.values()].some(({ halted }) => halted))
+  for (const id of [1, 2, 4]) assert.is(world.node(id).halted, undefined)
+  assert.ok(world.node(3).halted instanceof UserError, String(world.node(3).halted))
+  world.kill(3)
+  await commit(world, 'next', [1, 2, 4])
+  for (const id of [1, 2, 4]) {
+    assert.is(world.node(id).halted, undefined)
+    assert.equal([...world.node(id).told.values()], [...ORDERS, 'next'])
+  }
+}
+
+test('the node halts when the real leader reaches it, and no restart raises its epoch', async () => {
+  for (const seed of SEEDS) {
+    const world = await withStandaloneDisk(seed)
+    await world.start(3)
+    await goesOnWithoutNode3(world)
+    const refusal = await world.start(3).catch(String)
+    assert.match(refusal ?? '', /--standalone.*samsa-second-quorum/)
+    assert.is(world.node(3).disk.state()?.leaderEpoch, 1)
+  }
+})
+
+test('a real leader that resigns does not draw the node into its epoch', async () => {
+  const world = await withStandaloneDisk(1)
+  await world.start(3)
+  await world.stop(1)
+  await world.start(1)
+  await goesOnWithoutNode3(world)
+  assert.is(world.node(3).disk.state()?.leaderEpoch, 1)
+})
+
+for (const epoch of [1, 2, 5]) {
+  test(`nodes that start when it leads epoch ${epoch} keep their metadata`, async () => {
+    for (const seed of SEEDS) {
+      const world = await withStandaloneDisk(seed)
+      for (const id of [1, 2, 4]) world.kill(id)
+      await leadAlone(world, epoch)
+      for (const id of [2, 4, 1]) await world.start(id)
+      await goesOnWithoutNode3(world)
+    }
+  })
+}
+
+test('a single voter that is left from an earlier cluster does not end the new one', async () => {
+  const world = await withStandaloneDisk(1)
+  for (const id of [1, 2, 4]) world.kill(id)
+  const before = bytesOf(world, 2)
+  await leadAlone(world, 2)
+  await world.start(2)
+  await world.clock.advance(20_000)
+  await commit(world, 'new', [3])
+  assert.is(epochOf(world.node(3)), 2)
+  assert.equal(bytesOf(world, 2), before)
+})
+
+/** Node 2 tells node 1 that it leads. @returns the error of the response */
+async function announce(world: World, leaderEpoch: number, voterDirectoryId: string) {
+  const partitions = [{ partitionIndex: 0, voterDirectoryId, leaderId: 2, leaderEpoch }]
+  const topics = [{ topicName: '__cluster_metadata', partitions }]
+  const request = { clusterId: null, voterId: 1, topics, leaderEndpoints: [] }
+  const host = { quorum: world.node(1).quorum! }
+  const response = await handleBeginQuorumEpoch.handle(request, ownCaller(2, 1), host, silentLogger)
+  const {
+    topics: [topic],
+    errorCode,
+  } = response as Response<typeof BeginQuorumEpoch>
+  await world.clock.advance(100)
+  return errorName(topic?.partitions[0]?.errorCode ?? errorCode)
+}
+
+test('a founder whose damaged log lacks the added voters follows their leader', async () => {
+  const world = quorumWorld({ voters: [1] })
+  await world.startAll()
+  await commit(world, 'first', [1])
+  world.kill(1)
+  world.node(1).disk.log.isSuspect = () => true
+  await world.start(1)
+  assert.is(await announce(world, 7, directoryOf(1)), 'NONE')
+  assert.equal([world.node(1).halted, world.node(1).leaders.at(-1)], [undefined, '2@7'])
+})
+
+test('the only voter of a recovered quorum fences a former leader that knows its lost disk', async () => {
+  const world = quorumWorld({ voters: [1] })
+  const { store } = world.node(1).disk
+  store.deleteSnapshot({ offset: 0, epoch: 0 })
+  writeBootstrapSnapshot(store.createSnapshot({ offset: 1_000_000, epoch: 1_000_000 }), {
+    voters: [voterOf(1)],
+    nowMs: world.clock.now(),
+  })
+  await world.startAll()
+  await commit(world, 'first', [1])
+  assert.is(await announce(world, 7, directoryOf(9)), 'FENCED_LEADER_EPOCH')
+  assert.is(world.node(1).halted, undefined)
+})
+
+test.run()
