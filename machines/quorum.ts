@@ -199,7 +199,12 @@ export const quorum = setup({
       { guard: or(['isStale', 'namesUs']), description: 'The epoch is old, or this node led it.' },
       { guard: 'isNewer', target: '.follower', actions: ['adoptEpoch', 'persistState'] },
       { guard: 'namesOurLeader', description: 'This node learns nothing new.' },
-      { actions: 'unexpected', description: 'An epoch cannot have two leaders.' },
+      {
+        guard: 'ledThisEpoch',
+        actions: 'unexpected',
+        description: 'An epoch cannot have two leaders.',
+      },
+      { actions: 'reportForeignLeader', description: 'One of the two leads another cluster.' },
     ],
     EndQuorumEpoch: [
       { guard: or(['isStale', 'namesUs']), description: 'The epoch is old, or this node led it.' },
@@ -209,7 +214,12 @@ export const quorum = setup({
         actions: ['adoptEpoch', 'persistState'],
       },
       { guard: 'namesOurLeader', description: 'This node learns nothing new.' },
-      { actions: 'unexpected', description: 'An epoch cannot have two leaders.' },
+      {
+        guard: 'ledThisEpoch',
+        actions: 'unexpected',
+        description: 'An epoch cannot have two leaders.',
+      },
+      { actions: 'reportForeignLeader', description: 'One of the two leads another cluster.' },
     ],
     learned: [
       { guard: or(['isStale', 'namesUs']), description: 'The epoch is old, or this node led it.' },
@@ -225,7 +235,7 @@ export const quorum = setup({
       },
       {
         actions: 'reportForeignLeader',
-        description: 'An epoch has one leader, so this one leads another cluster.',
+        description: 'One of the two leads another cluster.',
       },
     ],
     fetched: { description: 'A late response of a former leader.' },

@@ -26,6 +26,7 @@ export const handleVote = handler<typeof Vote, QuorumHost>(
     const { replica } = rpc
     const rejected = { voteGranted: false }
     const claimOf = (asked: Partition) => ({
+      of: 'candidate' as const,
       epoch: epochOf(asked),
       addressee: { id: request.voterId, directoryId: asked.voterDirectoryId },
     })

@@ -26,9 +26,9 @@ export const handleBeginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHos
     const { rpc } = host.quorum
     const { replica } = rpc
     const claimOf = (asked: Partition) => ({
+      of: 'leader' as const,
       epoch: epochOfLeader(asked),
       addressee: { id: request.voterId, directoryId: asked.voterDirectoryId },
-      isFromLeader: true,
     })
     const { partition: asked, rejection } = checkRequest(replica, caller, request, claimOf, {})
     if (rejection) return rejection

@@ -21,9 +21,9 @@ export const handleEndQuorumEpoch = handler<typeof EndQuorumEpoch, QuorumHost>(
   (request, caller, host): Response<typeof EndQuorumEpoch> => {
     const { replica } = host.quorum.rpc
     const claimOf = (asked: Partition) => ({
+      of: 'resignedLeader' as const,
       epoch: epochOfLeader(asked),
       addressee: successors(asked).find(({ id }) => id === replica.self.id),
-      isFromLeader: true,
     })
     const { partition: asked, rejection } = checkRequest(replica, caller, request, claimOf, {})
     if (rejection) return rejection

@@ -139,10 +139,11 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   // election.
   const attemptTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
   const timeoutMs = maxWaitMs + attemptTimeoutMs
+  const onPart = contactByParts(replica, epoch, isCurrent)
   let leader: Endpoint | undefined
   const response = await sendFetch(replica, leaderId, request, timeoutMs, {
     isAnonymous: !isDurable,
-    onPart: contactByParts(replica, epoch, isCurrent),
+    onPart,
     respondedBy: (from) => {
       leader = from
     },
@@ -169,6 +170,10 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     listeners.readAhead.start()
     return 'failed'
   }
+  if (partition.divergingEpoch.epoch >= 0) {
+    const mayTruncate = await mayTruncateFor(replica, leaderId, epoch, { timeoutMs, onPart })
+    if (!mayTruncate || !isCurrent()) return 'failed'
+  }
   return applyResponse(following, partition, listeners, request === own)
 }
 
@@ -182,7 +187,6 @@ async function applyResponse(
   const { log, logger } = replica
   const { divergingEpoch, snapshotId, records, highWatermark } = partition
   if (divergingEpoch.epoch >= 0) {
-    if (!(await mayTruncateFor(replica, leaderId, epoch)) || !isCurrent()) return 'failed'
     const before = log.endOffset()
     log.truncateToDivergence(divergingEpoch, replica.highWatermark())
     const after = log.endOffset()

@@ -12,17 +12,17 @@ const MORE_STATIC_VOTERS =
   'this node is the only voter, and rejects another that wants to lead; stop the nodes whose controller.quorum.voters names further voters. samsa nodes add-controller adds a voter'
 
 const SECOND_QUORUM =
-  'this node was formatted with --standalone, but belongs to another quorum with the same cluster id. ' +
-  'If it has replaced a disk, empty its data directories, and format them with --no-initial-controllers. ' +
-  'If the other nodes are left from an earlier cluster, stop them'
+  'this node was formatted with --standalone, but another quorum with the same cluster id counts it as a voter. ' +
+  'Find out which of the two has your topics. If this node has replaced a lost disk, move its data directories away, ' +
+  'and format new ones with --no-initial-controllers. If this node has your topics, do that with the other controllers'
 
 /** What a Vote, BeginQuorumEpoch or EndQuorumEpoch says about its sender's quorum. */
 export type Claim = {
+  of: 'candidate' | 'leader' | 'resignedLeader'
   /** Negative if the request is malformed. */
   epoch: number
   /** The key that the sender has for this node, if the request names one. */
   addressee: ReplicaKey | undefined
-  isFromLeader?: boolean
 }
 
 /**
@@ -36,12 +36,12 @@ const isLoneFounder = ({ voterSets, self, log }: RaftReplica): boolean =>
     ({ voters }) => voters.length === 1 && includes(voters, self),
   )
 
-/** The sender knows this node with another disk, or was elected without this node. */
-function contradictsFounder({ self, role }: RaftReplica, claim: Claim): boolean {
-  const { epoch, addressee, isFromLeader = false } = claim
+/** The sender knows this node with another disk, or has reached an epoch without this node. */
+function contradictsFounder({ self, role }: RaftReplica, { of, epoch, addressee }: Claim): boolean {
   if (addressee?.id === self.id && !isSame(addressee, self)) return true
-  const { context } = role()
-  return isFromLeader && context.leaderId === self.id && epoch >= context.epoch
+  const { state, context } = role()
+  const isAhead = of === 'candidate' ? epoch > context.epoch : epoch >= context.epoch
+  return isAhead && state === 'leader'
 }
 
 /** Only this node can lead or add voters. */
@@ -54,18 +54,18 @@ function isOnlyStaticVoter({ voterSets, self }: RaftReplica): boolean {
 export function refuseSecondQuorum({ snapshots: store }: RaftReplica): void {
   if (store.isSecondQuorum())
     throw new UserError(
-      `${SECOND_QUORUM}, and remove the file samsa-second-quorum from __cluster_metadata-0`,
+      `${SECOND_QUORUM}, and remove the file samsa-second-quorum from this node's __cluster_metadata-0`,
     )
 }
 
 /**
- * Whether the sender belongs to another quorum. If it leads that quorum, it has a majority, and a founder halts.
+ * Whether the sender belongs to another quorum. A founder halts where it would have to follow that quorum's leader.
  * The disk remembers that, because each restart would raise this node's epoch, until the others took it for their leader.
  */
 export function rejectsRival(replica: RaftReplica, claim: Claim): boolean {
   const isFounder = isLoneFounder(replica) && contradictsFounder(replica, claim)
   if (!isFounder && !isOnlyStaticVoter(replica)) return false
-  if (isFounder && claim.isFromLeader) {
+  if (isFounder && claim.of === 'leader' && claim.epoch >= replica.role().context.epoch) {
     replica.spawn(async () => {
       replica.snapshots.markSecondQuorum()
       refuseSecondQuorum(replica)

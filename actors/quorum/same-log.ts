@@ -14,9 +14,9 @@ import { fetchRequest } from './fetch-wire.ts'
 import { currentVoters, type RaftReplica } from './replica.ts'
 
 const FOREIGN_LEADER =
-  'this node does not follow a leader whose metadata belongs to another cluster with the same id. If that leader has ' +
-  'replaced a disk, stop it, empty its data directories, and format them with --no-initial-controllers. If this node ' +
-  'is left from an earlier cluster, do that with this node'
+  'this node does not follow a leader, because two clusters have the same id. Find out which nodes have your topics. ' +
+  'Stop the others, such as one that was formatted with --standalone after a lost disk, move their data directories ' +
+  'away, and format new ones with --no-initial-controllers'
 
 /**
  * The `maxBytes` that fetches exactly one batch. With a `maxBytes` of 1, the leader would send no
@@ -25,14 +25,22 @@ const FOREIGN_LEADER =
 const ONE_BATCH = 2
 const AT_THE_START = { currentLeaderEpoch: 0, fetchOffset: 0, lastFetchedEpoch: 0 }
 
-/** Fetches without a replica id, so that the fetch does not count as this replica's progress. */
-async function fetchOneBatch(replica: RaftReplica, to: number, position: typeof AT_THE_START) {
+/** How a follower waits for its leader's responses. */
+export type Waiting = { timeoutMs: number; onPart(): void }
+
+/** Fetches without a replica id, so that the fetch neither counts as this replica's progress nor waits for its disk. */
+async function fetchOneBatch(
+  replica: RaftReplica,
+  to: number,
+  position: typeof AT_THE_START,
+  waiting?: Waiting,
+) {
   const request = fetchRequest(replica, { epoch: 0, maxWaitMs: 0 })
   Object.assign(request, { maxBytes: ONE_BATCH, replicaState: { replicaId: -1, replicaEpoch: -1 } })
   for (const { partitions } of request.topics)
     for (const partition of partitions) Object.assign(partition, position)
-  const timeoutMs = replica.config.requestTimeoutMs
-  const response = await sendFetch(replica, to, request, timeoutMs)
+  const { timeoutMs = replica.config.requestTimeoutMs, ...more } = waiting ?? {}
+  const response = await sendFetch(replica, to, request, timeoutMs, { ...more, isAnonymous: true })
   return response?.responses[0]?.partitions[0]
 }
 
@@ -46,6 +54,7 @@ export async function compareLogs(
   replica: RaftReplica,
   leaderId: number,
   epoch: number,
+  waiting?: Waiting,
 ): Promise<Comparison> {
   const { log } = replica
   const batchAt = (offset: number) =>
@@ -58,11 +67,14 @@ export async function compareLogs(
   if (lastFetchedEpoch > epoch) return 'differs'
   const own = { crc: crc(second, 0), epoch: partitionLeaderEpoch(second, 0) }
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
-  const response = await fetchOneBatch(replica, leaderId, position)
+  const response = await fetchOneBatch(replica, leaderId, position, waiting)
   if (response?.errorCode !== 0) return 'noResponse'
   // The leader has already replaced these records by a snapshot. A newly started cluster would not have
   // done that yet, so assume that it is the same cluster.
   if (response.snapshotId.endOffset >= 0) return 'same'
+  // All records below the log start are committed, so every leader of this cluster has them.
+  const { divergingEpoch } = response
+  if (divergingEpoch.epoch >= 0 && divergingEpoch.endOffset < log.startOffset()) return 'foreign'
   if (!response.records?.length) return 'differs'
   if (crc(response.records, 0) === own.crc) return 'same'
   const leaderEpoch = partitionLeaderEpoch(response.records, 0)
@@ -79,15 +91,20 @@ export function reportForeignLeader(replica: RaftReplica, leaderId: number): voi
 }
 
 /** Whether the replica may remove records that this leader lacks. Another cluster's leader lacks committed ones. */
-export async function mayTruncateFor(replica: RaftReplica, leaderId: number, epoch: number) {
-  const comparison = await compareLogs(replica, leaderId, epoch)
+export async function mayTruncateFor(
+  replica: RaftReplica,
+  leaderId: number,
+  epoch: number,
+  waiting: Waiting,
+) {
+  const comparison = await compareLogs(replica, leaderId, epoch, waiting)
   if (comparison === 'foreign') reportForeignLeader(replica, leaderId)
   return comparison === 'same' || comparison === 'differs'
 }
 
 /**
  * Whether one of the voters leads another cluster. Call this before the chart starts: if both clusters have used the
- * same epoch, the chart would see two leaders in that epoch, and halt the node (R4).
+ * same epoch, the chart would see two leaders in that epoch, and could halt the node (R4).
  */
 export async function hasForeignLeader(replica: RaftReplica): Promise<boolean> {
   const others = currentVoters(replica).filter(({ id }) => id !== replica.self.id)

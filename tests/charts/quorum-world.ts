@@ -6,6 +6,7 @@
 import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { METADATA_TOPIC } from '../../actors/metadata/topic-names.ts'
 import { encodeControlBatch, votersRecord } from '../../actors/quorum/control-records.ts'
+import { encodeControlBatch, votersRecord } from '../../actors/quorum/control-records.ts'
 import { encodeDataBatch } from '../../actors/quorum/data-records.ts'
 import { FETCH_VERSION, fetchResponse, MetadataFetch } from '../../actors/quorum/fetch-wire.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
@@ -110,14 +111,15 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
   const disk = fakeDisk(clock, directoryOf(start.id))
   disk.syncMs = 0
   const writer = disk.store.createSnapshot({ offset: 0, epoch: 0 })
-  writeBootstrapSnapshot(writer, { voters: start.voters.map(voterOf), nowMs: clock.now() })
+  // A single voter is the last of three. One that began alone would take each other node for a rival.
+  const hasShrunk = start.voters.length === 1
+  const founders = hasShrunk ? [1, 2, 3] : start.voters
+  writeBootstrapSnapshot(writer, { voters: founders.map(voterOf), nowMs: clock.now() })
+  const first = { baseOffset: 0, leaderEpoch: logEpoch, timestampMs: 0 }
   disk.log.appendAsFollower(
-    encodeDataBatch({
-      baseOffset: 0,
-      leaderEpoch: logEpoch,
-      timestampMs: 0,
-      records: [record('a')],
-    }),
+    hasShrunk
+      ? encodeControlBatch({ ...first, records: [votersRecord(start.voters.map(voterOf))] })
+      : encodeDataBatch({ ...first, records: [record('a')] }),
     logEpoch,
   )
   const { leaderId = -1, votedId = -1, epoch } = start

@@ -37,9 +37,9 @@ async function commit(world: World, name: string, ids: number[]): Promise<void> 
 }
 
 /** Voter 3 is stopped, and its new disk names only itself as a voter. */
-async function withStandaloneDisk(seed: number): Promise<World> {
+async function withStandaloneDisk(seed: number, statics = false): Promise<World> {
   const voters = [1, 2, 3]
-  const world = quorumWorld({ voters, observers: [4], seed })
+  const world = quorumWorld({ voters, observers: [4], seed, statics })
   await world.startAll()
   for (const name of ORDERS) await commit(world, name, [...voters, 4])
   world.kill(3)
@@ -105,6 +105,76 @@ for (const epoch of [1, 2, 5]) {
   })
 }
 
+/** The voters 1 and 2 and the broker are stopped, and node 3 leads a later epoch than they know. */
+async function overtaken(seed: number, statics = false) {
+  const world = await withStandaloneDisk(seed, statics)
+  const epoch = epochOf(world.node(1))
+  for (const id of [1, 2, 4]) world.kill(id)
+  await leadAlone(world, epoch + 1)
+  return { world, epoch }
+}
+
+test('static voters, whose requests name no disk, end the node too', async () => {
+  for (const seed of SEEDS) {
+    const { world } = await overtaken(seed, true)
+    for (const id of [1, 2, 4]) await world.start(id)
+    await goesOnWithoutNode3(world)
+  }
+})
+
+test('a voter that follows the false leader outlives the announcement of the real one', async () => {
+  for (const seed of SEEDS) {
+    const { world, epoch } = await overtaken(seed)
+    const { network } = world
+    for (const id of [1, 2, 4]) network.cut(id, 3)
+    network.delayMs = { least: 1, most: 10 }
+    network.onSend = (from, _, api) => {
+      if (api === 'Vote' && epochOf(world.node(from.nodeId)) > epoch) network.heal()
+    }
+    for (const id of [2, 1, 4]) await world.start(id)
+    await goesOnWithoutNode3(world)
+  }
+})
+
+test('voters whose logs begin at a snapshot keep the records after it', async () => {
+  const { world, epoch } = await overtaken(1)
+  for (const id of [1, 2]) {
+    const { store, log } = world.node(id).disk
+    const voters = [1, 2, 3].map(voterOf)
+    writeBootstrapSnapshot(store.createSnapshot({ offset: 8, epoch }), { voters, nowMs: 0 })
+    store.deleteSnapshot({ offset: 0, epoch: 0 })
+    log.advanceStartOffset(8)
+  }
+  for (const id of [2, 1]) {
+    await world.start(id)
+    await world.clock.advance(500)
+  }
+  await world.until(() => [1, 2].every((id) => knows(world, id, 'order 9')))
+})
+
+test('a leader with an older epoch does not end the node, which may be the real one', async () => {
+  const world = await withStandaloneDisk(1)
+  await commit(world, 'old', [1, 2])
+  for (const id of [1, 2, 4]) world.network.cut(id, 3)
+  await leadAlone(world, 5)
+  world.network.heal()
+  await world.clock.advance(20_000)
+  await commit(world, 'new', [3])
+  assert.equal(
+    [1, 2, 3].map((id) => epochOf(world.node(id)) === 5),
+    [false, false, true],
+  )
+})
+
+test('a former leader that is left from an earlier cluster does not end the new one', async () => {
+  const world = await withStandaloneDisk(1)
+  for (const id of [1, 2, 4]) world.kill(id)
+  await leadAlone(world, 1)
+  await world.start(1)
+  await world.clock.advance(20_000)
+  await commit(world, 'new', [3])
+})
+
 test('a single voter that is left from an earlier cluster does not end the new one', async () => {
   const world = await withStandaloneDisk(1)
   for (const id of [1, 2, 4]) world.kill(id)
@@ -155,6 +225,21 @@ test('the only voter of a recovered quorum fences a former leader that knows its
   await commit(world, 'first', [1])
   assert.is(await announce(world, 7, directoryOf(9)), 'FENCED_LEADER_EPOCH')
   assert.is(world.node(1).halted, undefined)
+})
+
+test('a broker whose write of its epoch hangs still compares its log, and truncates it (L9)', async () => {
+  const world = quorumWorld({ voters: [1, 2, 3], observers: [4] })
+  await world.startAll()
+  await commit(world, 'first', [1, 2, 3, 4])
+  const old = world.leader()!.id
+  const others = [1, 2, 3].filter((id) => id !== old)
+  for (const id of others) world.network.cut(old, id)
+  const offset = world.append('never committed')
+  await world.until(() => world.node(4).disk.log.endOffset() > offset)
+  world.node(4).disk.store.writeStateLater = () => new Promise(() => {})
+  world.kill(old)
+  await commit(world, 'next', [...others, 4])
+  assert.not(knows(world, 4, 'never committed'))
 })
 
 test.run()
