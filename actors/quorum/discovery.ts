@@ -1,8 +1,10 @@
 /** Finds the leader of the metadata quorum by querying other nodes (KIP-595, 853). */
 import { mayCampaign } from '../../machines/quorum/rules.ts'
+import { errorCodes } from '../../transport/protocol/errors.ts'
 import { findLeaderAt } from './elections.ts'
 import type { RaftFetchPartition } from './fetch-wire.ts'
 import { currentVoters, type RaftReplica } from './replica.ts'
+import { disownLeader } from './same-log.ts'
 
 const BACKOFF_MS = 50
 const BACKOFF_MAX_MS = 500
@@ -18,6 +20,9 @@ export function learnLeader(
   const { leaderId, leaderEpoch: epoch } = response.currentLeader
   const { state, context } = replica.role()
   const isKnown = state === 'follower' && epoch === context.epoch && leaderId === context.leaderId
+  // The leader of this replica's epoch now leads an earlier one, so it has another disk (R3).
+  const isBehind = response.errorCode === errorCodes.UNKNOWN_LEADER_EPOCH
+  if (isBehind && leaderId === fromId && leaderId === context.leaderId) disownLeader(replica)
   if (epoch >= 0 && !isKnown) replica.send({ type: 'learned', leaderId, epoch, fromId })
 }
 

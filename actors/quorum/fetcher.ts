@@ -25,7 +25,7 @@ import {
 } from './fetch-wire.ts'
 import type { ReadAhead } from './read-ahead.ts'
 import type { RaftReplica } from './replica.ts'
-import { compareLogs, isOtherLog, mayTruncateFor } from './same-log.ts'
+import { compareLogs, disownLeader, isOtherLog, type Waiting } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
 export type RaftFetcher = {
@@ -49,6 +49,8 @@ type Following = {
   errorCode?: number
   /** The log has reached a high watermark that does not rely on a former disk of this voter. */
   hasCaughtUp?: boolean
+  /** The leader's log has been compared with this replica's, and no fetch has failed since. */
+  isCompared?: boolean
 }
 
 type Listeners = {
@@ -85,6 +87,8 @@ export function createRaftFetcher(
     while (following.isCurrent()) {
       const outcome = await fetchOnce(following, listeners)
       if (outcome !== 'failed' || !following.isCurrent()) continue
+      // Another process with another disk may have taken the leader's place.
+      following.isCompared = false
       findSuccessor(following.leaderId)
       await replica.sleep(replica.config.retryBackoffMs)
     }
@@ -115,6 +119,17 @@ async function becomesDurable({ replica, syncing, isCurrent }: Following): Promi
  */
 const committedHere = ({ log }: RaftReplica, highWatermark: number): number =>
   Math.min(highWatermark, log.endOffset())
+
+/** Whether the replica may take this leader's records, and truncate its own. */
+async function isOwnLeader(following: Following, waiting: Waiting): Promise<boolean> {
+  const { replica, leaderId, epoch, isCurrent } = following
+  const comparison = await compareLogs(replica, leaderId, epoch, waiting)
+  if (!isCurrent() || comparison === 'noResponse') return false
+  following.isCompared = comparison !== 'foreign'
+  if (following.isCompared) replica.foreignEpoch = undefined
+  else disownLeader(replica)
+  return following.isCompared
+}
 
 async function fetchOnce(following: Following, listeners: Listeners): Promise<Outcome> {
   const { replica, leaderId, epoch, isCurrent } = following
@@ -163,16 +178,14 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   if (partition === undefined) return 'failed'
   learnLeader(replica, leaderId, partition)
   if (!isCurrent() || partition.errorCode !== 0) return 'failed'
+  if (!following.isCompared && !(await isOwnLeader(following, { timeoutMs, onPart })))
+    return 'failed'
   if (leader !== undefined) listeners.leaderSeen(leader, epoch)
   // Do not write the snapshot to disk while a sync is still running: if the disk hangs, each attempt
   // blocks another thread. Let `read-ahead.ts` download it into memory instead.
   if (partition.snapshotId.endOffset >= 0 && (!isDurable || isDownloadSyncing(replica))) {
     listeners.readAhead.start()
     return 'failed'
-  }
-  if (partition.divergingEpoch.epoch >= 0) {
-    const mayTruncate = await mayTruncateFor(replica, leaderId, epoch, { timeoutMs, onPart })
-    if (!mayTruncate || !isCurrent()) return 'failed'
   }
   return applyResponse(following, partition, listeners, request === own)
 }

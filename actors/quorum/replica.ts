@@ -97,6 +97,8 @@ export type RaftReplica = {
    * cluster.
    */
   changedVoters?: ChangedVoters | undefined
+  /** The leader of this epoch belongs to another cluster (`same-log.ts`). */
+  foreignEpoch?: number | undefined
   newVoter?: VoterRestrictions | undefined
   /** Ids of nodes other than the voters that may know the leader. */
   bootstrapIds(): readonly number[]
@@ -150,11 +152,11 @@ export const voterEndpoints = (replica: RaftReplica, id: number): QuorumEndpoint
 
 /**
  * The leader that this node reports to other nodes and to its controller. It is -1 if this node has
- * resigned.
+ * resigned, or if the leader is foreign.
  */
 export function advertisedLeader(replica: RaftReplica): { leaderId: number; epoch: number } {
   const { state, context } = replica.role()
   const { epoch, leaderId } = context
-  const leadership = leaderId === replica.self.id && state !== 'leader'
-  return { leaderId: leadership ? -1 : leaderId, epoch }
+  const hasResigned = leaderId === replica.self.id && state !== 'leader'
+  return { leaderId: hasResigned || epoch === replica.foreignEpoch ? -1 : leaderId, epoch }
 }

@@ -6,15 +6,13 @@ import { includes, isSame } from '../../machines/quorum/votes.ts'
 import { UserError } from '../../util/user-error.ts'
 import { warnLimited } from '../../util/warnings.ts'
 import type { RaftReplica } from './replica.ts'
+import { TWO_CLUSTERS } from './same-log.ts'
 import type { ReplicaKey } from './types.ts'
 
 const MORE_STATIC_VOTERS =
   'this node is the only voter, and rejects another that wants to lead; stop the nodes whose controller.quorum.voters names further voters. samsa nodes add-controller adds a voter'
 
-const SECOND_QUORUM =
-  'this node was formatted with --standalone, but another quorum with the same cluster id counts it as a voter. ' +
-  'Find out which of the two has your topics. If this node has replaced a lost disk, move its data directories away, ' +
-  'and format new ones with --no-initial-controllers. If this node has your topics, do that with the other controllers'
+const SECOND_QUORUM = `this node was formatted with --standalone, but another quorum with the same cluster id counts it as a voter. ${TWO_CLUSTERS}`
 
 /** What a Vote, BeginQuorumEpoch or EndQuorumEpoch says about its sender's quorum. */
 export type Claim = {
@@ -52,10 +50,7 @@ function isOnlyStaticVoter({ voterSets, self }: RaftReplica): boolean {
 
 /** @throws UserError if this disk has met the leader of the other quorum */
 export function refuseSecondQuorum({ snapshots: store }: RaftReplica): void {
-  if (store.isSecondQuorum())
-    throw new UserError(
-      `${SECOND_QUORUM}, and remove the file samsa-second-quorum from this node's __cluster_metadata-0`,
-    )
+  if (store.isSecondQuorum()) throw new UserError(SECOND_QUORUM)
 }
 
 /**

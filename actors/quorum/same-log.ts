@@ -13,10 +13,10 @@ import { sendFetch } from './elections.ts'
 import { fetchRequest } from './fetch-wire.ts'
 import { currentVoters, type RaftReplica } from './replica.ts'
 
-const FOREIGN_LEADER =
-  'this node does not follow a leader, because two clusters have the same id. Find out which nodes have your topics. ' +
-  'Stop the others, such as one that was formatted with --standalone after a lost disk, move their data directories ' +
-  'away, and format new ones with --no-initial-controllers'
+export const TWO_CLUSTERS =
+  'Keep the data directories of all nodes, and follow the runbook "Two clusters with one id"'
+
+const FOREIGN_LEADER = `this node does not follow a leader that has other metadata, as after a lost disk was formatted for a new cluster. ${TWO_CLUSTERS}`
 
 /**
  * The `maxBytes` that fetches exactly one batch. With a `maxBytes` of 1, the leader would send no
@@ -90,16 +90,11 @@ export function reportForeignLeader(replica: RaftReplica, leaderId: number): voi
   warnLimited({ log: logger, clock }, { leaderId }, FOREIGN_LEADER, String(leaderId))
 }
 
-/** Whether the replica may remove records that this leader lacks. Another cluster's leader lacks committed ones. */
-export async function mayTruncateFor(
-  replica: RaftReplica,
-  leaderId: number,
-  epoch: number,
-  waiting: Waiting,
-) {
-  const comparison = await compareLogs(replica, leaderId, epoch, waiting)
-  if (comparison === 'foreign') reportForeignLeader(replica, leaderId)
-  return comparison === 'same' || comparison === 'differs'
+/** The replica's own leader is foreign, so its broker must not take producer ids from that node. */
+export function disownLeader(replica: RaftReplica): void {
+  const { leaderId, epoch } = replica.role().context
+  replica.foreignEpoch = epoch
+  reportForeignLeader(replica, leaderId)
 }
 
 /**

@@ -6,7 +6,6 @@
 import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { METADATA_TOPIC } from '../../actors/metadata/topic-names.ts'
 import { encodeControlBatch, votersRecord } from '../../actors/quorum/control-records.ts'
-import { encodeControlBatch, votersRecord } from '../../actors/quorum/control-records.ts'
 import { encodeDataBatch } from '../../actors/quorum/data-records.ts'
 import { FETCH_VERSION, fetchResponse, MetadataFetch } from '../../actors/quorum/fetch-wire.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
@@ -80,7 +79,8 @@ const apis = {
   'Fetch.metadata': { schema: MetadataFetch, version: FETCH_VERSION },
 }
 
-function read(api: string, message: Buffer): Pick<Held, 'what' | 'epoch'> {
+/** @returns undefined for the fetch that compares the logs, which is no step of the chart */
+function read(api: string, message: Buffer): Pick<Held, 'what' | 'epoch'> | undefined {
   const schema = apis[api as keyof typeof apis].schema.request
   const decode = decoder(schema, message.readInt16BE(0))
   const request = decode(message, 2)
@@ -94,7 +94,9 @@ function read(api: string, message: Buffer): Pick<Held, 'what' | 'epoch'> {
     case 'EndQuorumEpoch':
       return { what: 'End', epoch: partition['leaderEpoch']! }
     default: {
-      const isLooking = (request as { maxWaitMs: number }).maxWaitMs === 0
+      const { maxWaitMs, maxBytes } = request as { maxWaitMs: number; maxBytes: number }
+      if (maxBytes === 2) return undefined
+      const isLooking = maxWaitMs === 0
       return { what: isLooking ? 'find' : 'fetch', epoch: partition['currentLeaderEpoch']! }
     }
   }
@@ -118,7 +120,7 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
   const first = { baseOffset: 0, leaderEpoch: logEpoch, timestampMs: 0 }
   disk.log.appendAsFollower(
     hasShrunk
-      ? encodeControlBatch({ ...first, records: [votersRecord(start.voters.map(voterOf))] })
+      ? votersBatch(0, logEpoch, start.voters)
       : encodeDataBatch({ ...first, records: [record('a')] }),
     logEpoch,
   )
@@ -130,6 +132,7 @@ export async function quorumWorld(start: Start): Promise<QuorumWorld> {
   /** Holds a request until the test answers it, or its time is over. */
   const request: Bus['request'] = (to, api, chunks, { timeoutMs, respondedBy: answeredBy }) => {
     const asked = read(api, Buffer.concat(chunks))
+    if (asked === undefined) return Promise.resolve(answerOf({ what: 'fetch' }, {}))
     lines.push(`${asked.what} to ${to} in ${asked.epoch}`)
     return new Promise((resolve, reject) => {
       const forget = () => void held.splice(held.indexOf(request), 1)
@@ -226,7 +229,7 @@ const encoded = <A extends Api>(api: A, version: number, response: Response<A>):
 
 /** A peer's response: an error, and the leader and epoch that the peer knows. */
 export function answerOf(
-  { what }: Held,
+  { what }: Pick<Held, 'what'>,
   of: { error?: ErrorName; leaderId?: number; epoch?: number; granted?: boolean; records?: Buffer },
 ): Buffer[] {
   const { error = 'NONE', leaderId = -1, epoch: leaderEpoch = -1, granted = false } = of

@@ -32,6 +32,7 @@ export async function nodeFiles() {
     broker,
     controller,
     data,
+    file,
     write,
     clientOf,
     voters: (ids: number[]) => ({

@@ -1,10 +1,13 @@
 /** A new disk that is formatted with --standalone begins a quorum of its own, with the cluster's id. */
-import { rmSync } from 'node:fs'
+import { cpSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { temporaryFolder } from '../../../support/folders.ts'
+import { until } from '../../../support/hang.ts'
 import { ready } from '../../../support/launch/nodes.ts'
 import { endOf, killAll, type Program } from '../../../support/processes.ts'
 import { realSuite } from '../../../support/real-suite.ts'
-import { nodeFiles } from './quorum-files.ts'
+import { nodeFiles, samsa } from './quorum-files.ts'
 
 const test = realSuite('a second quorum')
 
@@ -25,7 +28,7 @@ async function withStandaloneDisk() {
 async function endsWithAdvice(node: Program): Promise<void> {
   assert.is(await endOf(node), 1)
   const errors = node.errors.join('\n')
-  assert.match(errors, /formatted with --standalone.*--no-initial-controllers/)
+  assert.match(errors, /formatted with --standalone.*runbook "Two clusters with one id"/)
   assert.not.match(errors, 'bug')
 }
 
@@ -56,6 +59,41 @@ test('nodes that start after it has reached a newer epoch keep their topics', as
   await ready([1, 2].map(files.start))
   await endsWithAdvice(alone)
   assert.equal(await files.orders(1), ['acknowledged'])
+})
+
+test('a broker keeps the metadata of the only controller, and the runbook brings it back', async () => {
+  const files = await nodeFiles()
+  files.write([1, 4], files.servers([1]))
+  await files.format([1], '--standalone')
+  await files.format([4], '--no-initial-controllers')
+  const [lost, broker] = [files.start(1), files.start(4)]
+  await ready([lost, broker])
+  await samsa(
+    'topics',
+    'create',
+    'orders',
+    '--partitions=1',
+    '--replication-factor=2',
+    '-b',
+    files.broker(4),
+  )
+  await files.order(4)
+  await lost.kill()
+
+  rmSync(files.data(1), { recursive: true })
+  await files.format([1], '--standalone')
+  const empty = files.start(1)
+  await until(() => broker.errors.some((line) => line.includes('Two clusters with one id')))
+  await killAll([empty, broker])
+
+  rmSync(files.data(1), { recursive: true })
+  await files.format([1], '--no-initial-controllers')
+  const copy = temporaryFolder()
+  for (const name of ['meta.properties', '__cluster_metadata-0'])
+    cpSync(join(files.data(4), name), join(copy, name), { recursive: true })
+  await samsa('recover-quorum', '-c', files.file(1), '--from', copy, '--lost', '1', '--execute')
+  await ready([1, 4].map(files.start))
+  assert.equal(await files.orders(4), ['acknowledged'])
 })
 
 test.run()

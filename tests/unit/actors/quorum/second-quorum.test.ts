@@ -8,6 +8,7 @@ import type { BeginQuorumEpoch } from '../../../../transport/messages/53-begin-q
 import type { Response } from '../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { UserError } from '../../../../util/user-error.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { writeBootstrapSnapshot } from '../../../support/metadata-bytes.ts'
 import {
   confirmed,
@@ -36,12 +37,8 @@ async function commit(world: World, name: string, ids: number[]): Promise<void> 
   await world.until(() => ids.every((id) => knows(world, id, name)))
 }
 
-/** Voter 3 is stopped, and its new disk names only itself as a voter. */
-async function withStandaloneDisk(seed: number, statics = false): Promise<World> {
-  const voters = [1, 2, 3]
-  const world = quorumWorld({ voters, observers: [4], seed, statics })
-  await world.startAll()
-  for (const name of ORDERS) await commit(world, name, [...voters, 4])
+/** Stops voter 3, and gives it a new disk that names only itself as a voter. */
+function formatStandalone(world: World): void {
   world.kill(3)
   world.wipe(3)
   const { store } = world.node(3).disk
@@ -49,6 +46,14 @@ async function withStandaloneDisk(seed: number, statics = false): Promise<World>
     voters: [{ ...voterOf(3), directoryId: store.directoryId }],
     nowMs: world.clock.now(),
   })
+}
+
+async function withStandaloneDisk(seed: number, statics = false): Promise<World> {
+  const voters = [1, 2, 3]
+  const world = quorumWorld({ voters, observers: [4], seed, statics })
+  await world.startAll()
+  for (const name of ORDERS) await commit(world, name, [...voters, 4])
+  formatStandalone(world)
   return world
 }
 
@@ -79,7 +84,7 @@ test('the node halts when the real leader reaches it, and no restart raises its 
     await world.start(3)
     await goesOnWithoutNode3(world)
     const refusal = await world.start(3).catch(String)
-    assert.match(refusal ?? '', /--standalone.*samsa-second-quorum/)
+    assert.match(refusal ?? '', /--standalone.*Two clusters with one id/)
     assert.is(world.node(3).disk.state()?.leaderEpoch, 1)
   }
 })
@@ -186,6 +191,31 @@ test('a single voter that is left from an earlier cluster does not end the new o
   assert.is(epochOf(world.node(3)), 2)
   assert.equal(bytesOf(world, 2), before)
 })
+
+for (const lostEpoch of [1, 3]) {
+  for (const restarts of [false, true]) {
+    const broker = restarts ? 'a restarted broker' : 'a running broker'
+    test(`${broker} keeps the metadata of the only controller, which was lost in epoch ${lostEpoch}`, async () => {
+      const lines: LogLine[] = []
+      const world = quorumWorld({ voters: [3], observers: [4], logger: loggedTo(lines) })
+      await leadAlone(world, lostEpoch)
+      await world.start(4)
+      for (const name of ORDERS) await commit(world, name, [3, 4])
+      await world.clock.advance(100)
+      const before = bytesOf(world, 4)
+      if (restarts) world.kill(4)
+      formatStandalone(world)
+      await leadAlone(world, 1)
+      // The new log grows beyond the end of the broker's, so no fetch shows a divergence.
+      for (const name of [...ORDERS, ...ORDERS]) world.append(`new ${name}`)
+      if (restarts) await world.start(4)
+      await world.clock.advance(10_000)
+      assert.equal(bytesOf(world, 4), before)
+      assert.is(world.node(4).quorum!.leaderAndEpoch().leaderId, -1)
+      assert.ok(lines.some(({ message }) => message.includes('"Two clusters with one id"')))
+    })
+  }
+}
 
 /** Node 2 tells node 1 that it leads. @returns the error of the response */
 async function announce(world: World, leaderEpoch: number, voterDirectoryId: string) {
