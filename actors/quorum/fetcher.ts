@@ -24,8 +24,8 @@ import {
   withoutReplicaId,
 } from './fetch-wire.ts'
 import type { ReadAhead } from './read-ahead.ts'
-import type { RaftReplica } from './replica.ts'
-import { compareLogs, disownLeader, isOtherLog, type Waiting } from './same-log.ts'
+import { followsForeignLeader, type RaftReplica } from './replica.ts'
+import { compareLogs, createLeaderCheck, isOtherLog } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
 export type RaftFetcher = {
@@ -49,14 +49,13 @@ type Following = {
   errorCode?: number
   /** The log has reached a high watermark that does not rely on a former disk of this voter. */
   hasCaughtUp?: boolean
-  /** The leader's log has been compared with this replica's, and no fetch has failed since. */
-  isCompared?: boolean
 }
 
 type Listeners = {
   /** Called with the incarnation of the leader after each successful fetch. */
   leaderSeen(leader: Endpoint, epoch: number): void
   readAhead: ReadAhead
+  leaderCheck: ReturnType<typeof createLeaderCheck>
   updateVoter: ReturnType<typeof createVoterUpdates>
 }
 
@@ -65,7 +64,12 @@ export function createRaftFetcher(
   readAhead: ReadAhead,
   leaderSeen: Listeners['leaderSeen'],
 ): RaftFetcher {
-  const listeners = { leaderSeen, readAhead, updateVoter: createVoterUpdates(replica) }
+  const listeners = {
+    leaderSeen,
+    readAhead,
+    leaderCheck: createLeaderCheck(replica),
+    updateVoter: createVoterUpdates(replica),
+  }
   const findSuccessor = createSuccessorSearch(replica)
   const findLoop = createLeaderSearch(replica)
   const syncing = createDiskWait(replica, () => replica.log.truncating() ?? replica.log.flush())
@@ -87,8 +91,6 @@ export function createRaftFetcher(
     while (following.isCurrent()) {
       const outcome = await fetchOnce(following, listeners)
       if (outcome !== 'failed' || !following.isCurrent()) continue
-      // Another process with another disk may have taken the leader's place.
-      following.isCompared = false
       findSuccessor(following.leaderId)
       await replica.sleep(replica.config.retryBackoffMs)
     }
@@ -120,20 +122,10 @@ async function becomesDurable({ replica, syncing, isCurrent }: Following): Promi
 const committedHere = ({ log }: RaftReplica, highWatermark: number): number =>
   Math.min(highWatermark, log.endOffset())
 
-/** Whether the replica may take this leader's records, and truncate its own. */
-async function isOwnLeader(following: Following, waiting: Waiting): Promise<boolean> {
-  const { replica, leaderId, epoch, isCurrent } = following
-  const comparison = await compareLogs(replica, leaderId, epoch, waiting)
-  if (!isCurrent() || comparison === 'noResponse') return false
-  following.isCompared = comparison !== 'foreign'
-  if (following.isCompared) replica.foreignEpoch = undefined
-  else disownLeader(replica)
-  return following.isCompared
-}
-
 async function fetchOnce(following: Following, listeners: Listeners): Promise<Outcome> {
   const { replica, leaderId, epoch, isCurrent } = following
   const { log, config, logger } = replica
+  const { leaderCheck } = listeners
   if (replica.changedVoters !== undefined) {
     const comparison = await compareLogs(replica, leaderId, epoch)
     if (isOtherLog(comparison)) replica.halt(replica.changedVoters?.rejection)
@@ -163,6 +155,7 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
       leader = from
     },
   })
+  if (response === undefined) leaderCheck.fetchFailed()
   if (!isCurrent() || response === undefined) return 'failed'
   const isNewError = response.errorCode !== following.errorCode
   following.errorCode = response.errorCode
@@ -178,8 +171,13 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   if (partition === undefined) return 'failed'
   learnLeader(replica, leaderId, partition)
   if (!isCurrent() || partition.errorCode !== 0) return 'failed'
-  if (!following.isCompared && !(await isOwnLeader(following, { timeoutMs, onPart })))
-    return 'failed'
+  const leaderProcess = { leaderId, incarnationId: leader?.incarnationId }
+  if (leaderCheck.isNeeded(leaderProcess)) {
+    // The comparison must not use up the fetch timeout, but a foreign leader must not prevent an election.
+    if (!followsForeignLeader(replica)) replica.send({ type: 'fetched', epoch })
+    const comparison = await compareLogs(replica, leaderId, epoch, { timeoutMs, onPart })
+    if (!isCurrent() || !leaderCheck.passes(leaderProcess, comparison)) return 'failed'
+  }
   if (leader !== undefined) listeners.leaderSeen(leader, epoch)
   // Do not write the snapshot to disk while a sync is still running: if the disk hangs, each attempt
   // blocks another thread. Let `read-ahead.ts` download it into memory instead.

@@ -150,6 +150,9 @@ export const voterEndpoints = (replica: RaftReplica, id: number): QuorumEndpoint
     ? replica.endpoints
     : (currentVoters(replica).find((voter) => voter.id === id)?.endpoints ?? [])
 
+export const followsForeignLeader = ({ foreignEpoch, role }: RaftReplica): boolean =>
+  foreignEpoch === role().context.epoch
+
 /**
  * The leader that this node reports to other nodes and to its controller. It is -1 if this node has
  * resigned, or if the leader is foreign.
@@ -158,5 +161,5 @@ export function advertisedLeader(replica: RaftReplica): { leaderId: number; epoc
   const { state, context } = replica.role()
   const { epoch, leaderId } = context
   const hasResigned = leaderId === replica.self.id && state !== 'leader'
-  return { leaderId: hasResigned || epoch === replica.foreignEpoch ? -1 : leaderId, epoch }
+  return { leaderId: hasResigned || followsForeignLeader(replica) ? -1 : leaderId, epoch }
 }

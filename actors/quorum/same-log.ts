@@ -7,26 +7,25 @@
  *
  * Kafka does not check this, and mixes the two logs.
  */
+import { KafkaError } from '../../transport/protocol/errors.ts'
 import { crc, partitionLeaderEpoch } from '../../transport/records/batch.ts'
 import { warnLimited } from '../../util/warnings.ts'
 import { sendFetch } from './elections.ts'
 import { fetchRequest } from './fetch-wire.ts'
-import { currentVoters, type RaftReplica } from './replica.ts'
+import type { MetadataLog } from './metadata-log.ts'
+import { currentVoters, followsForeignLeader, type RaftReplica } from './replica.ts'
 
 export const TWO_CLUSTERS =
   'Keep the data directories of all nodes, and follow the runbook "Two clusters with one id"'
 
 const FOREIGN_LEADER = `this node does not follow a leader that has other metadata, as after a lost disk was formatted for a new cluster. ${TWO_CLUSTERS}`
 
-/**
- * The `maxBytes` that fetches exactly one batch. With a `maxBytes` of 1, the leader would send no
- * batch.
- */
+/** With a `maxBytes` of 1, the leader would send no batch. An older Kafka sends more than one. */
 const ONE_BATCH = 2
 const AT_THE_START = { currentLeaderEpoch: 0, fetchOffset: 0, lastFetchedEpoch: 0 }
 
 /** How a follower waits for its leader's responses. */
-export type Waiting = { timeoutMs: number; onPart(): void }
+type Waiting = { timeoutMs: number; onPart(): void }
 
 /** Fetches without a replica id, so that the fetch neither counts as this replica's progress nor waits for its disk. */
 async function fetchOneBatch(
@@ -44,11 +43,22 @@ async function fetchOneBatch(
   return response?.responses[0]?.partitions[0]
 }
 
+/** @returns undefined if the batch is damaged. A running replica needs it for nothing else. */
+function headerAt(log: MetadataLog, offset: number) {
+  try {
+    const batch = log.read(offset, ONE_BATCH, log.endOffset())
+    return { crc: crc(batch, 0), epoch: partitionLeaderEpoch(batch, 0) }
+  } catch (error) {
+    if (error instanceof KafkaError) return undefined
+    throw error
+  }
+}
+
 /**
  * 'foreign' is certain, because logs of one cluster cannot differ like this (R5). With 'differs', this replica's batch
  * may also be one that was never committed.
  */
-type Comparison = 'same' | 'differs' | 'foreign' | 'noResponse'
+type Comparison = 'same' | 'differs' | 'foreign' | 'unknown'
 
 export async function compareLogs(
   replica: RaftReplica,
@@ -57,18 +67,16 @@ export async function compareLogs(
   waiting?: Waiting,
 ): Promise<Comparison> {
   const { log } = replica
-  const batchAt = (offset: number) =>
-    offset < log.endOffset() ? log.read(offset, ONE_BATCH, log.endOffset()) : undefined
-  // Fetch the batch of the second record, because the leader may respond to a fetch for the first one with a snapshot.
+  // Ask for the batch of the second record, because the leader may respond to a fetch of the first one with a snapshot.
   const fetchOffset = log.startOffset() + 1
-  const [first, second] = [batchAt(fetchOffset - 1), batchAt(fetchOffset)]
-  if (first === undefined || second === undefined) return 'same'
-  const lastFetchedEpoch = partitionLeaderEpoch(first, 0)
+  if (fetchOffset >= log.endOffset()) return 'same'
+  const [before, own] = [headerAt(log, fetchOffset - 1), headerAt(log, fetchOffset)]
+  if (before === undefined || own === undefined) return 'unknown'
+  const lastFetchedEpoch = before.epoch
   if (lastFetchedEpoch > epoch) return 'differs'
-  const own = { crc: crc(second, 0), epoch: partitionLeaderEpoch(second, 0) }
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
   const response = await fetchOneBatch(replica, leaderId, position, waiting)
-  if (response?.errorCode !== 0) return 'noResponse'
+  if (response?.errorCode !== 0) return 'unknown'
   // The leader has already replaced these records by a snapshot. A newly started cluster would not have
   // done that yet, so assume that it is the same cluster.
   if (response.snapshotId.endOffset >= 0) return 'same'
@@ -95,6 +103,44 @@ export function disownLeader(replica: RaftReplica): void {
   const { leaderId, epoch } = replica.role().context
   replica.foreignEpoch = epoch
   reportForeignLeader(replica, leaderId)
+}
+
+/** A leader that serves fetches but no comparison may have a damaged old batch, which must not cut off its followers. */
+const COMPARISONS_MAX = 3
+
+type LeaderProcess = { leaderId: number; incarnationId: string | undefined }
+
+/** Compares the logs once for each process of a leader, before its follower takes a record or truncates one. */
+export function createLeaderCheck(replica: RaftReplica) {
+  let checked: LeaderProcess | undefined
+  let failures = 0
+
+  return {
+    /** Over TCP, a leader has no incarnation, so only a failed request shows that its process may be another one. */
+    fetchFailed(): void {
+      if (checked?.incarnationId === undefined) checked = undefined
+    },
+    isNeeded: (leader: LeaderProcess): boolean =>
+      replica.foreignEpoch !== undefined ||
+      checked?.leaderId !== leader.leaderId ||
+      checked.incarnationId !== leader.incarnationId,
+    /** Call this only if the replica still follows that leader. @returns whether it may take the leader's records */
+    passes(leader: LeaderProcess, comparison: Comparison): boolean {
+      if (comparison === 'foreign') {
+        disownLeader(replica)
+        return false
+      }
+      if (
+        comparison === 'unknown' &&
+        (followsForeignLeader(replica) || ++failures < COMPARISONS_MAX)
+      )
+        return false
+      replica.foreignEpoch = undefined
+      checked = leader
+      failures = 0
+      return true
+    },
+  }
 }
 
 /**

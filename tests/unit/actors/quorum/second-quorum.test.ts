@@ -2,11 +2,12 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { handleBeginQuorumEpoch } from '../../../../actors/apis/53-begin-quorum-epoch.ts'
+import { disownLeader } from '../../../../actors/quorum/same-log.ts'
 import { ownCaller } from '../../../../actors/requests/node-caller.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { BeginQuorumEpoch } from '../../../../transport/messages/53-begin-quorum-epoch.ts'
 import type { Response } from '../../../../transport/protocol/api.ts'
-import { errorName } from '../../../../transport/protocol/errors.ts'
+import { errorName, KafkaError } from '../../../../transport/protocol/errors.ts'
 import { UserError } from '../../../../util/user-error.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { writeBootstrapSnapshot } from '../../../support/metadata-bytes.ts'
@@ -270,6 +271,36 @@ test('a broker whose write of its epoch hangs still compares its log, and trunca
   world.kill(old)
   await commit(world, 'next', [...others, 4])
   assert.not(knows(world, 4, 'never committed'))
+})
+
+for (const [role, id] of [
+  ['leader', 1],
+  ['follower', 4],
+] as const) {
+  test(`a broker goes on fetching although the oldest batch of the ${role} is damaged`, async () => {
+    const world = quorumWorld({ voters: [1], observers: [4] })
+    await world.startAll()
+    await commit(world, 'first', [1, 4])
+    world.kill(1)
+    await world.start(1)
+    await world.until(() => knows(world, 1, 'first'))
+    const { log } = world.node(id).disk
+    const { read } = log
+    log.read = (from, ...rest) => {
+      if (from <= 1) throw new KafkaError('CORRUPT_MESSAGE', 'wrong CRC')
+      return read(from, ...rest)
+    }
+    await commit(world, 'next', [1, 4])
+  })
+}
+
+test('a broker that has disowned its real leader because of a late response takes it back', async () => {
+  const world = quorumWorld({ voters: [1], observers: [4] })
+  await world.startAll()
+  await commit(world, 'first', [1, 4])
+  const { quorum } = world.node(4)
+  disownLeader(quorum!.rpc.replica)
+  await world.until(() => quorum!.leaderAndEpoch().leaderId === 1, 2_000)
 })
 
 test.run()
