@@ -14,7 +14,7 @@ const MORE_STATIC_VOTERS =
 
 const SECOND_QUORUM = `this node was formatted with --standalone, but another quorum with the same cluster id counts it as a voter. ${TWO_CLUSTERS}`
 
-/** What a Vote, BeginQuorumEpoch or EndQuorumEpoch says about its sender's quorum. */
+/** These fields of a Vote, BeginQuorumEpoch or EndQuorumEpoch show whether its sender belongs to another quorum. */
 export type Claim = {
   of: 'candidate' | 'leader' | 'resignedLeader'
   /** Negative if the request is malformed. */
