@@ -3,13 +3,14 @@
  * cannot: a reset deletes their groups, and they also list clients that have exited.
  */
 import type { InterceptedRequest } from '../../actors/connection/intercept.ts'
+import type { Clock } from '../../actors/ports/clock.ts'
 import type { DisconnectSignal } from '../../actors/requests/disconnect.ts'
-import { fieldsOf } from '../../runtime/observe/decode/subjects.ts'
+import { fieldsOf, type MessageFields } from '../../runtime/observe/decode/subjects.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 
 /**
- * A member is *away* from a reset until it rejoins. It is *cut off* if its coordinator has died or moved.
- * It may then have exited unnoticed, so its client id may belong to another consumer.
+ * A member is *away* from a reset until it rejoins. It is *cut off* if its coordinator has died, moved or
+ * responded too late. It may then have exited unnoticed, so its client id may belong to another consumer.
  */
 type State = 'joined' | 'returned' | 'cutOff' | 'away' | 'awayCutOff' | 'awayHeard'
 /** `heard`: the member sent its old id. `moved`: its coordinator moved, and Java then disconnects. */
@@ -37,6 +38,8 @@ export type TrackedMember = {
   /** It gives up all its partitions before each join. False if that is unknown. */
   isEager: boolean
   rejectedSinceMs?: number
+  /** When the next heartbeat of a member of a consumer group is due (KIP-848). */
+  dueAtMs?: number
 }
 
 export const eagerAssignors: readonly unknown[] = ['range', 'roundrobin', 'sticky']
@@ -48,12 +51,13 @@ const ofCoordinator: unknown[] = [errorCodes.NOT_COORDINATOR, errorCodes.COORDIN
 export const isAway = ({ state }: TrackedMember): boolean => state.startsWith('away')
 
 export type Coordinators = {
+  clock: Clock
   /** False if the broker is dead, frozen or cut off from clients. */
   isAvailable(node: number): boolean
   coordinatorOf(group: string): number | undefined
 }
 
-export function groupMembers({ isAvailable, coordinatorOf }: Coordinators) {
+export function groupMembers({ clock, isAvailable, coordinatorOf }: Coordinators) {
   const members = new Map<string, TrackedMember>()
   /** Each fetch checks this set, which is usually empty. */
   const away = new Set<TrackedMember>()
@@ -82,7 +86,9 @@ export function groupMembers({ isAvailable, coordinatorOf }: Coordinators) {
       for (const member of [...keys].flatMap((each) => members.get(each) ?? [])) {
         // librdkafka may find its new coordinator before the old one has rejected a heartbeat.
         const hasMoved = (coordinatorOf(member.group) ?? node) !== node
-        send(member, isAvailable(node) && !hasMoved ? 'hangsUp' : 'coordinatorLost')
+        // It also connects again if a heartbeat gets no response within the interval, as during a slow reset.
+        const isOverdue = clock.monotonic() > (member.dueAtMs ?? Number.POSITIVE_INFINITY)
+        send(member, isAvailable(node) && !hasMoved && !isOverdue ? 'hangsUp' : 'coordinatorLost')
       }
     })
   }
@@ -130,7 +136,8 @@ export function groupMembers({ isAvailable, coordinatorOf }: Coordinators) {
     away: away as ReadonlySet<TrackedMember>,
     remove,
     /** Call it with the response to each request of a member. */
-    note(call: InterceptedRequest, node: number, errorCode: unknown): void {
+    note(call: InterceptedRequest, node: number, response: MessageFields): void {
+      const { errorCode, heartbeatIntervalMs } = response
       const { groupId, memberEpoch = 0 } = fieldsOf(call.request)
       const { connectionId, clientId } = call.caller
       const { name } = call.handler.api
@@ -143,6 +150,9 @@ export function groupMembers({ isAvailable, coordinatorOf }: Coordinators) {
       else if (name === 'LeaveGroup' || Number(memberEpoch) < 0)
         remove(members.get(key) ?? [...away, ...members.values()].find(isSender))
       else if (errorCode === errorCodes.NONE && /Sync|Heartbeat/.test(name)) enter(call, node, key)
+      const member = name === 'ConsumerGroupHeartbeat' && members.get(key)
+      if (member && heartbeatIntervalMs)
+        member.dueAtMs = clock.monotonic() + Number(heartbeatIntervalMs)
     },
     hear(memberId: unknown): void {
       for (const each of away) if (memberId && each.memberId === memberId) send(each, 'heard')

@@ -7,7 +7,6 @@
  */
 
 import type { InterceptedRequest } from '../../actors/connection/intercept.ts'
-import type { Clock } from '../../actors/ports/clock.ts'
 import { NO_RECORDS } from '../../actors/replica/fetch/read-checks.ts'
 import type { DisconnectSignal } from '../../actors/requests/disconnect.ts'
 import type { ResponseOrNone } from '../../actors/requests/handler.ts'
@@ -31,7 +30,6 @@ import { stalePositions } from './stale-positions.ts'
 import { type Ends, startingPoints } from './starting-points.ts'
 
 type Ports = Coordinators & {
-  clock: Clock
   reject: ReturnType<typeof errorResponses>
   topicNameOf: TopicNameOf
   warn(text: string): void
@@ -205,7 +203,7 @@ export function liveConsumers(ports: Ports) {
     const parts = topics?.flatMap(({ partitions }) => partitions) ?? [
       response as { errorCode: number },
     ]
-    members.note(call, node, parts[0]?.errorCode)
+    members.note(call, node, { ...response, errorCode: parts[0]?.errorCode })
     const { groupId, memberEpoch } = fieldsOf(call.request)
     // A member without a coordinator connection is not tracked, but its epoch shows that it had a group.
     const hadGroup = resetsBegun > 0 && Number(memberEpoch) > 0

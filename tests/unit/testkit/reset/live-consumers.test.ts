@@ -39,7 +39,9 @@ function scene() {
     async function send(api: Api, request: Record<string, unknown>, error: ErrorName = 'NONE') {
       const errorCode = errorCodes[error]
       const response =
-        api === OffsetCommit ? { topics: [{ partitions: [{ errorCode }] }] } : { errorCode }
+        api === OffsetCommit
+          ? { topics: [{ partitions: [{ errorCode }] }] }
+          : { errorCode, heartbeatIntervalMs: errorCode ? 0 : 500 }
       const handle = (handled: unknown) => ({ ...response, handled })
       const asked = { request, caller, handler: { api }, handle }
       return Object(
@@ -103,6 +105,38 @@ test('a consumer that has closed its connection keeps nobody waiting', async () 
   reset()
   app.close()
   assert.ok(await next.mayFetch())
+})
+
+async function hangingUpAfter(silenceMs: number) {
+  const { at, connect, reset } = scene()
+  const [app, fetcher] = [connect(), connect()]
+  await app.send(ConsumerGroupHeartbeat)
+  at.nowMs = 5_000
+  await app.send(ConsumerGroupHeartbeat)
+  await fetcher.mayFetch()
+  at.nowMs += silenceMs
+  app.close()
+  reset()
+  return { connect, fetcher }
+}
+
+test('librdkafka is still awaited when it hangs up because a slow reset holds its heartbeat', async () => {
+  const { connect, fetcher } = await hangingUpAfter(1_500)
+  assert.not.ok(await fetcher.mayFetch())
+  await connect().send(ConsumerGroupHeartbeat)
+  assert.ok(await fetcher.mayFetch())
+})
+
+test('a consumer that is killed between two heartbeats keeps nobody waiting', async () => {
+  const { fetcher } = await hangingUpAfter(400)
+  assert.ok(await fetcher.mayFetch())
+})
+
+test('a consumer that is killed with an overdue heartbeat does not hold up its successor', async () => {
+  const { connect } = await hangingUpAfter(1_500)
+  const next = connect()
+  await next.send(ConsumerGroupHeartbeat)
+  assert.ok(await connect().mayFetch())
 })
 
 test('a consumer that has lost its broker is awaited for one reset only', async () => {
