@@ -90,6 +90,7 @@ test('a topic of the application is compared even if its name starts with __', a
 test('a run that shows nothing is never a pass', async () => {
   const cases: [string[], Partial<CheckOptions>, RegExp, object?][] = [
     [['idle'], {}, /writes nothing.*--result/],
+    [['ends-at-once'], {}, /ends before it has read or written a record/],
     [[], {}, /asks for orders, and gets no input.*--setup/, { orders: {} }],
     [[], { result: () => 'always the same' }, /does not change what --result prints/],
     [[], { before: 'echo no database >&2; exit 3' }, /--before exits with code 3.*\nno database/],

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -80,9 +81,22 @@ func transactionalService() {
 	})
 }
 
+// firstProduce closes its channel when the client has sent its first Produce request.
+type firstProduce struct {
+	once sync.Once
+	sent chan struct{}
+}
+
+func (hook *firstProduce) OnBrokerWrite(_ kgo.BrokerMetadata, api int16, _ int, _, _ time.Duration, _ error) {
+	if api == 0 {
+		hook.once.Do(func() { close(hook.sent) })
+	}
+}
+
 // monthlyJob bills each subscriber once, and exits.
 func monthlyJob(flushes bool) {
-	client, err := kgo.NewClient(brokers)
+	first := &firstProduce{sent: make(chan struct{})}
+	client, err := kgo.NewClient(brokers, kgo.WithHooks(first))
 	must(err)
 	for _, customer := range []string{"ada", "grace", "alan", "edsger", "barbara", "donald"} {
 		value := fmt.Appendf(nil, `{"subscriber":%q,"cents":990}`, customer)
@@ -92,7 +106,9 @@ func monthlyJob(flushes bool) {
 	if flushes {
 		must(client.Flush(background))
 	} else {
-		time.Sleep(time.Second)
+		// The job must work without faults, however long a busy machine takes to connect it.
+		<-first.sent
+		time.Sleep(2 * time.Second)
 	}
 }
 
