@@ -233,6 +233,19 @@ async function announce(world: World, leaderEpoch: number, voterDirectoryId: str
   return errorName(topic?.partitions[0]?.errorCode ?? errorCode)
 }
 
+test('a replica does not watch the process of a leader that it ignores', async () => {
+  const world = quorumWorld({ voters: [3, 4, 5], observers: [1] })
+  await world.startAll()
+  await commit(world, 'first', [1])
+  const watched: number[] = []
+  world.node(1).quorum!.rpc.noteLeader = (leaderId) => void watched.push(leaderId)
+  const epoch = epochOf(world.node(1))
+  await announce(world, epoch, directoryOf(1))
+  assert.equal(watched, [])
+  await announce(world, epoch + 1, directoryOf(1))
+  assert.equal(watched, [2])
+})
+
 test('a founder whose damaged log lacks the added voters follows their leader', async () => {
   const world = quorumWorld({ voters: [1] })
   await world.startAll()
