@@ -22,6 +22,12 @@ const FOREIGN_LEADER = `this node does not follow a leader that has other metada
 
 /** With a `maxBytes` of 1, the leader would send no batch. An older Kafka sends more than one. */
 const ONE_BATCH = 2
+const NO_BATCH = 1
+/**
+ * The leader gets no fetch that counts while a follower compares. On a slow link, a larger batch would make each new
+ * leader resign (R14).
+ */
+const COMPARED_BYTES_MAX = 64 * 1024
 const AT_THE_START = { currentLeaderEpoch: 0, fetchOffset: 0, lastFetchedEpoch: 0 }
 
 /** How a follower waits for its leader's responses. */
@@ -33,9 +39,10 @@ async function fetchOneBatch(
   to: number,
   position: typeof AT_THE_START,
   waiting?: Waiting,
+  maxBytes = ONE_BATCH,
 ) {
   const request = fetchRequest(replica, { epoch: 0, maxWaitMs: 0 })
-  Object.assign(request, { maxBytes: ONE_BATCH, replicaState: { replicaId: -1, replicaEpoch: -1 } })
+  Object.assign(request, { maxBytes, replicaState: { replicaId: -1, replicaEpoch: -1 } })
   for (const { partitions } of request.topics)
     for (const partition of partitions) Object.assign(partition, position)
   const { timeoutMs = replica.config.requestTimeoutMs, ...more } = waiting ?? {}
@@ -47,7 +54,7 @@ async function fetchOneBatch(
 function headerAt(log: MetadataLog, offset: number) {
   try {
     const batch = log.read(offset, ONE_BATCH, log.endOffset())
-    return { crc: crc(batch, 0), epoch: partitionLeaderEpoch(batch, 0) }
+    return { crc: crc(batch, 0), epoch: partitionLeaderEpoch(batch, 0), bytes: batch.length }
   } catch (error) {
     if (error instanceof KafkaError) return undefined
     throw error
@@ -56,7 +63,7 @@ function headerAt(log: MetadataLog, offset: number) {
 
 /**
  * 'foreign' is certain, because logs of one cluster cannot differ like this (R5). With 'differs', this replica's batch
- * may also be one that was never committed.
+ * may also be one that was never committed, or too large for a follower to compare.
  */
 type Comparison = 'same' | 'differs' | 'foreign' | 'unknown'
 
@@ -75,7 +82,8 @@ export async function compareLogs(
   const lastFetchedEpoch = before.epoch
   if (lastFetchedEpoch > epoch) return 'differs'
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
-  const response = await fetchOneBatch(replica, leaderId, position, waiting)
+  const maxBytes = waiting && own.bytes > COMPARED_BYTES_MAX ? NO_BATCH : ONE_BATCH
+  const response = await fetchOneBatch(replica, leaderId, position, waiting, maxBytes)
   if (response?.errorCode !== 0) return 'unknown'
   // The leader has already replaced these records by a snapshot. A newly started cluster would not have
   // done that yet, so assume that it is the same cluster.
