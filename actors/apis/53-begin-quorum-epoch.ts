@@ -35,7 +35,9 @@ export const handleBeginQuorumEpoch = handler<typeof BeginQuorumEpoch, QuorumHos
     const { leaderId, leaderEpoch: epoch } = asked
     replica.link.noteEndpoints?.(leaderId, request.leaderEndpoints)
     replica.send({ type: 'BeginQuorumEpoch', leaderId, epoch })
-    rpc.noteLeader(leaderId, epoch, caller.incarnationId)
+    // The chart ignores a second leader of an epoch, whose process must not be watched in place of the first.
+    if (replica.role().context.leaderId === leaderId)
+      rpc.noteLeader(leaderId, epoch, caller.incarnationId)
     const error = isAddressee(replica, claimOf(asked).addressee) ? 'NONE' : 'INVALID_VOTER_KEY'
     return quorumResponse(replica, caller, error, {})
   },
