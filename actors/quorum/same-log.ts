@@ -3,7 +3,7 @@
  *
  * A second cluster can get the same cluster id: from voters that were added to `controller.quorum.voters` and are a
  * majority, or from a new disk that was formatted with `--standalone` (R10). Epochs and offsets do not reveal this, so
- * the replica compares one of its oldest batches with the leader's batch.
+ * the replica compares one of its batches with the leader's batch.
  *
  * Kafka does not check this, and mixes the two logs.
  */
@@ -67,6 +67,7 @@ function headerAt(log: MetadataLog, offset: number) {
  */
 type Comparison = 'same' | 'differs' | 'foreign' | 'unknown'
 
+/** Compares an old batch, which a log has even if it diverges from the leader's. */
 export async function compareLogs(
   replica: RaftReplica,
   leaderId: number,
@@ -97,6 +98,29 @@ export async function compareLogs(
   return leaderEpoch === own.epoch || leaderEpoch < lastFetchedEpoch ? 'foreign' : 'differs'
 }
 
+/**
+ * Call this only if the leader has found no divergence. It then has this very batch (R5). An older Kafka also sends
+ * the records after a batch, which are fewest after the last one.
+ */
+export async function compareLastBatch(
+  replica: RaftReplica,
+  leaderId: number,
+  epoch: number,
+  waiting: Waiting,
+): Promise<Comparison> {
+  const { log } = replica
+  const fetchOffset = log.endOffset() - 1
+  if (fetchOffset <= log.startOffset()) return 'same'
+  const own = headerAt(log, fetchOffset)
+  if (own === undefined) return 'unknown'
+  if (own.bytes > COMPARED_BYTES_MAX) return 'same'
+  const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch: own.epoch }
+  const response = await fetchOneBatch(replica, leaderId, position, waiting)
+  if (response?.errorCode !== 0) return 'unknown'
+  // The leader sends no records if it has replaced that batch by a snapshot.
+  return !response.records?.length || crc(response.records, 0) === own.crc ? 'same' : 'foreign'
+}
+
 export const isOtherLog = (comparison?: Comparison): boolean =>
   comparison === 'differs' || comparison === 'foreign'
 
@@ -113,7 +137,7 @@ export function disownLeader(replica: RaftReplica): void {
   reportForeignLeader(replica, leaderId)
 }
 
-/** A leader that serves fetches but no comparison may have a damaged old batch, which must not cut off its followers. */
+/** A leader that serves fetches but no comparison may have a damaged batch, which must not cut off its followers. */
 const COMPARISONS_MAX = 3
 
 type LeaderProcess = { leaderId: number; incarnationId: string | undefined }

@@ -218,6 +218,24 @@ for (const lostEpoch of [1, 3]) {
   }
 }
 
+test('a broker compares its log although the new controller has deleted the oldest records', async () => {
+  const world = quorumWorld({ voters: [3], observers: [4] })
+  await world.startAll()
+  for (const name of ORDERS) await commit(world, name, [3, 4])
+  world.kill(4)
+  const before = bytesOf(world, 4)
+  formatStandalone(world)
+  await leadAlone(world, 1)
+  for (const name of [...ORDERS, ...ORDERS]) await commit(world, `new ${name}`, [3])
+  const { store, log } = world.node(3).disk
+  const voters = [{ ...voterOf(3), directoryId: store.directoryId }]
+  writeBootstrapSnapshot(store.createSnapshot({ offset: 8, epoch: 1 }), { voters, nowMs: 0 })
+  log.advanceStartOffset(8)
+  await world.start(4)
+  await world.clock.advance(10_000)
+  assert.equal(bytesOf(world, 4), before)
+})
+
 /** Node 2 tells node 1 that it leads. @returns the error of the response */
 async function announce(world: World, leaderEpoch: number, voterDirectoryId: string) {
   const partitions = [{ partitionIndex: 0, voterDirectoryId, leaderId: 2, leaderEpoch }]
@@ -290,7 +308,7 @@ for (const [role, id] of [
   ['leader', 1],
   ['follower', 4],
 ] as const) {
-  test(`a broker goes on fetching although the oldest batch of the ${role} is damaged`, async () => {
+  test(`a broker goes on fetching although the last batch of the ${role} is damaged`, async () => {
     const world = quorumWorld({ voters: [1], observers: [4] })
     await world.startAll()
     await commit(world, 'first', [1, 4])
@@ -299,8 +317,9 @@ for (const [role, id] of [
     await world.until(() => knows(world, 1, 'first'))
     const { log } = world.node(id).disk
     const { read } = log
+    const damaged = world.node(4).disk.log.endOffset() - 1
     log.read = (from, ...rest) => {
-      if (from <= 1) throw new KafkaError('CORRUPT_MESSAGE', 'wrong CRC')
+      if (from === damaged) throw new KafkaError('CORRUPT_MESSAGE', 'wrong CRC')
       return read(from, ...rest)
     }
     await commit(world, 'next', [1, 4])
