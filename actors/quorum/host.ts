@@ -10,6 +10,7 @@ import { includes } from '../../machines/quorum/votes.ts'
 import type { Link } from '../../transport/links/link.ts'
 import { invariant } from '../../util/invariant.ts'
 import { createTap, type Tap } from '../../util/tap.ts'
+import { UserError } from '../../util/user-error.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -203,7 +204,9 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     sleep,
     halt(why) {
       if (status.phase === 'stopped') return
-      logger.error({ err: why }, 'this node stops: its metadata quorum replica failed')
+      // Whoever has started the node reports a UserError, in one line without a stack.
+      if (!(why instanceof UserError))
+        logger.error({ err: why }, 'this node stops: its metadata quorum replica failed')
       parts.abandon()
       options.halt(why)
     },

@@ -49,9 +49,9 @@ function formatStandalone(world: World): void {
   })
 }
 
-async function withStandaloneDisk(seed: number, statics = false): Promise<World> {
+async function withStandaloneDisk(seed: number, statics = false, logger = silentLogger) {
   const voters = [1, 2, 3]
-  const world = quorumWorld({ voters, observers: [4], seed, statics })
+  const world = quorumWorld({ voters, observers: [4], seed, statics, logger })
   await world.startAll()
   for (const name of ORDERS) await commit(world, name, [...voters, 4])
   formatStandalone(world)
@@ -88,6 +88,14 @@ test('the node halts when the real leader reaches it, and no restart raises its 
     assert.match(refusal ?? '', /--standalone.*Two clusters with one id/)
     assert.is(world.node(3).disk.state()?.leaderEpoch, 1)
   }
+})
+
+test('the reason for that halt is not logged with a stack trace, as a bug would be', async () => {
+  const lines: LogLine[] = []
+  const world = await withStandaloneDisk(1, false, loggedTo(lines))
+  await world.start(3)
+  await goesOnWithoutNode3(world)
+  assert.not.ok(lines.some(({ message }) => message.includes('replica failed')))
 })
 
 test('a real leader that resigns does not draw the node into its epoch', async () => {
