@@ -28,7 +28,7 @@ export const skippedTopics = (journal: RunJournal, setup: RunOutput): string[] =
 async function whyNoInput({ kit }: Check, { run, ports, isJob }: CleanRun, setup: RunOutput) {
   const { readers, groups, producers } = run.journal
   if (isJob && readers.size + groups.size + producers.size === 0)
-    return 'ends before it has read or written a record. If it sends records, flush the producer before the program ends'
+    return 'ends before it has read or written a record. If it sends records, wait for each send or flush the producer before the program ends'
   const requested = [...new Set(kit.requests.find().flatMap(({ topics }) => topics))]
   const diagnosis = requested.some((topic) => setup.has(topic)) && (await run.diagnosis())
   const given = [...setup.keys()].join(' and ')
