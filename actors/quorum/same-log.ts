@@ -111,12 +111,13 @@ export async function compareLastBatch(
   const { log } = replica
   const fetchOffset = log.endOffset() - 1
   if (fetchOffset <= log.startOffset()) return 'same'
-  const own = headerAt(log, fetchOffset)
-  if (own === undefined) return 'unknown'
+  const [before, own] = [headerAt(log, fetchOffset - 1), headerAt(log, fetchOffset)]
+  if (before === undefined || own === undefined) return 'unknown'
   if (own.bytes > COMPARED_BYTES_MAX) return 'same'
-  const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch: own.epoch }
+  const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch: before.epoch }
   const response = await fetchOneBatch(replica, leaderId, position, waiting)
   if (response?.errorCode !== 0) return 'unknown'
+  if (response.divergingEpoch.epoch >= 0) return 'foreign'
   // The leader sends no records if it has replaced that batch by a snapshot.
   return !response.records?.length || crc(response.records, 0) === own.crc ? 'same' : 'foreign'
 }
