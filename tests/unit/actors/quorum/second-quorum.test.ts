@@ -16,6 +16,7 @@ import {
   directoryOf,
   epochOf,
   quorumWorld,
+  record,
   voterOf,
   type World,
 } from './support/quorum-world.ts'
@@ -242,6 +243,30 @@ test('a broker compares its log although the new controller has deleted the olde
   await world.start(4)
   await world.clock.advance(10_000)
   assert.equal(bytesOf(world, 4), before)
+})
+
+test('a broker with a large last batch does not take back a foreign leader whose log grows', async () => {
+  const world = quorumWorld({ voters: [3], observers: [4] })
+  await world.startAll()
+  await commit(world, 'first', [3, 4])
+  async function commitLargeBatch(name: string, id: number): Promise<void> {
+    const records = Array.from({ length: 5_000 }, (_, at) => record(`${name} ${at}`))
+    world.node(3).quorum!.append(1, records)
+    await world.until(() => knows(world, id, `${name} 0`))
+  }
+  await commitLargeBatch('old', 4)
+  await world.clock.advance(100)
+  const before = bytesOf(world, 4).length
+  formatStandalone(world)
+  await leadAlone(world, 1)
+  await world.clock.advance(5_000)
+  assert.is(world.node(4).halted, undefined)
+  assert.is(world.node(4).quorum!.leaderAndEpoch().leaderId, -1)
+  await commit(world, 'new first', [3])
+  await commitLargeBatch('new', 3)
+  await commit(world, 'new last', [3])
+  await world.clock.advance(10_000)
+  assert.is(bytesOf(world, 4).length, before)
 })
 
 /** Node 2 tells node 1 that it leads. @returns the error of the response */
