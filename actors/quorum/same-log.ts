@@ -113,7 +113,9 @@ export async function compareLastBatch(
   if (fetchOffset <= log.startOffset()) return 'same'
   const [before, own] = [headerAt(log, fetchOffset - 1), headerAt(log, fetchOffset)]
   if (before === undefined || own === undefined) return 'unknown'
-  if (own.bytes > COMPARED_BYTES_MAX) return 'same'
+  // A leader that was found foreign must not pass only because its log has grown since.
+  if (own.bytes > COMPARED_BYTES_MAX)
+    return followsForeignLeader(replica) ? compareLogs(replica, leaderId, epoch, waiting) : 'same'
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch: before.epoch }
   const response = await fetchOneBatch(replica, leaderId, position, waiting)
   if (response?.errorCode !== 0) return 'unknown'
