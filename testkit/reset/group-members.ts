@@ -61,6 +61,7 @@ export function groupMembers({ clock, isAvailable, coordinatorOf }: Coordinators
   const members = new Map<string, TrackedMember>()
   /** Each fetch checks this set, which is usually empty. */
   const away = new Set<TrackedMember>()
+  let isResetting = false
   const keysOf = new WeakMap<DisconnectSignal, Set<string>>()
 
   function remove(member: TrackedMember | undefined): void {
@@ -86,8 +87,10 @@ export function groupMembers({ clock, isAvailable, coordinatorOf }: Coordinators
       for (const member of [...keys].flatMap((each) => members.get(each) ?? [])) {
         // librdkafka may find its new coordinator before the old one has rejected a heartbeat.
         const hasMoved = (coordinatorOf(member.group) ?? node) !== node
-        // It also connects again if a heartbeat gets no response within the interval, as during a slow reset.
-        const isOverdue = clock.monotonic() > (member.dueAtMs ?? Number.POSITIVE_INFINITY)
+        // It also connects again if a heartbeat gets no response within the interval, as in a slow reset. At other
+        // times, a late member has more likely ended, and must not hold up the others with its client id.
+        const isOverdue =
+          isResetting && clock.monotonic() > (member.dueAtMs ?? Number.POSITIVE_INFINITY)
         send(member, isAvailable(node) && !hasMoved && !isOverdue ? 'hangsUp' : 'coordinatorLost')
       }
     })
@@ -161,7 +164,11 @@ export function groupMembers({ clock, isAvailable, coordinatorOf }: Coordinators
       [...((departure && keysOf.get(departure)) ?? [])].some(
         (key) => members.get(key)?.state === 'returned',
       ),
+    beginReset(): void {
+      isResetting = true
+    },
     noteReset(): void {
+      isResetting = false
       for (const each of members.values()) send(each, 'reset')
     },
   }

@@ -283,7 +283,10 @@ export function liveConsumers(ports: Ports) {
     following,
     revoking,
     areThere: () => members.areThere() || positions.areThere(),
-    beginReset: () => void resetsBegun++,
+    beginReset(): void {
+      resetsBegun++
+      members.beginReset()
+    },
     /** Call it when the topics are new, and before clients go on. */
     noteReset(ends: Ends, kept: readonly string[]): void {
       const clientIds = new Set(members.all().map(({ clientId }) => clientId))

@@ -58,8 +58,9 @@ function scene() {
       close: disconnectSignal.over,
     }
   }
-  function reset() {
+  function reset(meanwhile?: () => void) {
     consumers.beginReset()
+    meanwhile?.()
     consumers.noteReset(new Map(), [])
   }
   return { at, connect, reset }
@@ -107,7 +108,7 @@ test('a consumer that has closed its connection keeps nobody waiting', async () 
   assert.ok(await next.mayFetch())
 })
 
-async function hangingUpAfter(silenceMs: number) {
+async function hangingUpAfter(silenceMs: number, when = 'during the reset') {
   const { at, connect, reset } = scene()
   const [app, fetcher] = [connect(), connect()]
   await app.send(ConsumerGroupHeartbeat)
@@ -115,8 +116,9 @@ async function hangingUpAfter(silenceMs: number) {
   await app.send(ConsumerGroupHeartbeat)
   await fetcher.mayFetch()
   at.nowMs += silenceMs
-  app.close()
-  reset()
+  if (when === 'before the reset') app.close()
+  reset(when === 'during the reset' ? app.close : undefined)
+  if (when === 'after the reset') app.close()
   return { connect, fetcher }
 }
 
@@ -132,7 +134,14 @@ test('a consumer that is killed between two heartbeats keeps nobody waiting', as
   assert.ok(await fetcher.mayFetch())
 })
 
-test('a consumer that is killed with an overdue heartbeat does not hold up its successor', async () => {
+for (const when of ['before the reset', 'after the reset']) {
+  test(`a consumer that is killed ${when} with an overdue heartbeat keeps nobody waiting`, async () => {
+    const { fetcher } = await hangingUpAfter(1_500, when)
+    assert.ok(await fetcher.mayFetch())
+  })
+}
+
+test('a consumer that is killed during the reset with an overdue heartbeat does not hold up its successor', async () => {
   const { connect } = await hangingUpAfter(1_500)
   const next = connect()
   await next.send(ConsumerGroupHeartbeat)
