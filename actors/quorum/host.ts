@@ -204,7 +204,7 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     sleep,
     halt(why) {
       if (status.phase === 'stopped') return
-      // Whoever has started the node reports a UserError, in one line without a stack.
+      // The caller of startNode prints the message of a UserError. A stack trace would make it look like a bug.
       if (!(why instanceof UserError))
         logger.error({ err: why }, 'this node stops: its metadata quorum replica failed')
       parts.abandon()
