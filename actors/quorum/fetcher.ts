@@ -25,7 +25,7 @@ import {
 } from './fetch-wire.ts'
 import type { ReadAhead } from './read-ahead.ts'
 import { followsForeignLeader, type RaftReplica } from './replica.ts'
-import { compareLastBatch, compareLogs, createLeaderCheck, isOtherLog } from './same-log.ts'
+import { compareLogs, createLeaderCheck, isOtherLog } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
 export type RaftFetcher = {
@@ -176,8 +176,8 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     // The comparison must not use up the fetch timeout, but a foreign leader must not prevent an election.
     if (!followsForeignLeader(replica)) replica.send({ type: 'fetched', epoch })
     const continuesLog = partition.divergingEpoch.epoch < 0 && partition.snapshotId.endOffset < 0
-    const compare = continuesLog ? compareLastBatch : compareLogs
-    const comparison = await compare(replica, leaderId, epoch, { timeoutMs, onPart })
+    const waiting = { timeoutMs, onPart }
+    const comparison = await compareLogs(replica, leaderId, epoch, { waiting, continuesLog })
     if (!isCurrent() || !leaderCheck.passes(leaderProcess, comparison)) return 'failed'
   }
   if (leader !== undefined) listeners.leaderSeen(leader, epoch)

@@ -54,7 +54,8 @@ async function fetchOneBatch(
 function headerAt(log: MetadataLog, offset: number) {
   try {
     const batch = log.read(offset, ONE_BATCH, log.endOffset())
-    return { crc: crc(batch, 0), epoch: partitionLeaderEpoch(batch, 0), bytes: batch.length }
+    const isLarge = batch.length > COMPARED_BYTES_MAX
+    return { crc: crc(batch, 0), epoch: partitionLeaderEpoch(batch, 0), isLarge }
   } catch (error) {
     if (error instanceof KafkaError) return undefined
     throw error
@@ -67,61 +68,56 @@ function headerAt(log: MetadataLog, offset: number) {
  */
 type Comparison = 'same' | 'differs' | 'foreign' | 'unknown'
 
-/** Compares an old batch, which a log has even if it diverges from the leader's. */
+/**
+ * The last batch costs least, because an older Kafka also sends the records after a batch. But a log that diverges from
+ * the leader's can only have its old batches in common with it.
+ *
+ * @returns undefined if no batch is to be compared
+ */
+function offsetToCompare(replica: RaftReplica, continuesLog: boolean): number | undefined {
+  // Ask for the batch of the second record, because the leader may respond to a fetch of the first one with a snapshot.
+  const oldest = replica.log.startOffset() + 1
+  const last = replica.log.endOffset() - 1
+  if (last < oldest) return undefined
+  if (!continuesLog) return oldest
+  if (!headerAt(replica.log, last)?.isLarge) return last
+  // A leader that was found foreign must not pass only because its log has grown since.
+  return followsForeignLeader(replica) ? oldest : undefined
+}
+
+/** A follower also passes `continuesLog`: whether the leader has answered its fetch without a divergence or a snapshot. */
 export async function compareLogs(
   replica: RaftReplica,
   leaderId: number,
   epoch: number,
-  waiting?: Waiting,
+  follower?: { waiting: Waiting; continuesLog: boolean },
 ): Promise<Comparison> {
   const { log } = replica
-  // Ask for the batch of the second record, because the leader may respond to a fetch of the first one with a snapshot.
-  const fetchOffset = log.startOffset() + 1
-  if (fetchOffset >= log.endOffset()) return 'same'
+  const { waiting, continuesLog = false } = follower ?? {}
+  const fetchOffset = offsetToCompare(replica, continuesLog)
+  if (fetchOffset === undefined) return 'same'
   const [before, own] = [headerAt(log, fetchOffset - 1), headerAt(log, fetchOffset)]
   if (before === undefined || own === undefined) return 'unknown'
   const lastFetchedEpoch = before.epoch
   if (lastFetchedEpoch > epoch) return 'differs'
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
-  const maxBytes = waiting && own.bytes > COMPARED_BYTES_MAX ? NO_BATCH : ONE_BATCH
+  const maxBytes = follower && own.isLarge ? NO_BATCH : ONE_BATCH
   const response = await fetchOneBatch(replica, leaderId, position, waiting, maxBytes)
   if (response?.errorCode !== 0) return 'unknown'
   // The leader has already replaced these records by a snapshot. A newly started cluster would not have
   // done that yet, so assume that it is the same cluster.
   if (response.snapshotId.endOffset >= 0) return 'same'
-  // All records below the log start are committed, so every leader of this cluster has them.
-  const { divergingEpoch } = response
-  if (divergingEpoch.epoch >= 0 && divergingEpoch.endOffset < log.startOffset()) return 'foreign'
-  if (!response.records?.length) return 'differs'
-  if (crc(response.records, 0) === own.crc) return 'same'
-  const leaderEpoch = partitionLeaderEpoch(response.records, 0)
-  return leaderEpoch === own.epoch || leaderEpoch < lastFetchedEpoch ? 'foreign' : 'differs'
-}
-
-/**
- * Call this only if the leader has found no divergence. It then has this very batch (R5). An older Kafka also sends
- * the records after a batch, which are fewest after the last one.
- */
-export async function compareLastBatch(
-  replica: RaftReplica,
-  leaderId: number,
-  epoch: number,
-  waiting: Waiting,
-): Promise<Comparison> {
-  const { log } = replica
-  const fetchOffset = log.endOffset() - 1
-  if (fetchOffset <= log.startOffset()) return 'same'
-  const [before, own] = [headerAt(log, fetchOffset - 1), headerAt(log, fetchOffset)]
-  if (before === undefined || own === undefined) return 'unknown'
-  // A leader that was found foreign must not pass only because its log has grown since.
-  if (own.bytes > COMPARED_BYTES_MAX)
-    return followsForeignLeader(replica) ? compareLogs(replica, leaderId, epoch, waiting) : 'same'
-  const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch: before.epoch }
-  const response = await fetchOneBatch(replica, leaderId, position, waiting)
-  if (response?.errorCode !== 0) return 'unknown'
-  if (response.divergingEpoch.epoch >= 0) return 'foreign'
-  // The leader sends no records if it has replaced that batch by a snapshot.
-  return !response.records?.length || crc(response.records, 0) === own.crc ? 'same' : 'foreign'
+  // A leader that continues this log has all of it (R5). Every leader of this cluster has the records below the log
+  // start, because they are committed.
+  const { divergingEpoch, records } = response
+  if (divergingEpoch.epoch >= 0 && (continuesLog || divergingEpoch.endOffset < log.startOffset()))
+    return 'foreign'
+  if (!records?.length) return 'differs'
+  if (crc(records, 0) === own.crc) return 'same'
+  const leaderEpoch = partitionLeaderEpoch(records, 0)
+  return continuesLog || leaderEpoch === own.epoch || leaderEpoch < lastFetchedEpoch
+    ? 'foreign'
+    : 'differs'
 }
 
 export const isOtherLog = (comparison?: Comparison): boolean =>
