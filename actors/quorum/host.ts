@@ -10,7 +10,6 @@ import { includes } from '../../machines/quorum/votes.ts'
 import type { Link } from '../../transport/links/link.ts'
 import { invariant } from '../../util/invariant.ts'
 import { createTap, type Tap } from '../../util/tap.ts'
-import { UserError } from '../../util/user-error.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -65,6 +64,7 @@ export type QuorumOptions = {
   random: Random
   logger: Logger
   /** Called once, when this replica cannot go on. */
+  /** It must report the cause, which the replica does not log. */
   halt: (why: unknown) => void
   config: QuorumConfig
   /** Detects a dead leader process before the fetch timeout does. */
@@ -204,9 +204,6 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     sleep,
     halt(why) {
       if (status.phase === 'stopped') return
-      // The caller of startNode prints the message of a UserError. A stack trace would make it look like a bug.
-      if (!(why instanceof UserError))
-        logger.error({ err: why }, 'this node stops: its metadata quorum replica failed')
       parts.abandon()
       options.halt(why)
     },
