@@ -99,6 +99,7 @@ export async function resetCluster(
       ...beginning.earlier.names(),
     ])
   } finally {
+    kit.consumers.endReset()
     resume()
   }
   kit.requests.clear()

@@ -164,11 +164,10 @@ export function groupMembers({ clock, isAvailable, coordinatorOf }: Coordinators
       [...((departure && keysOf.get(departure)) ?? [])].some(
         (key) => members.get(key)?.state === 'returned',
       ),
-    beginReset(): void {
-      isResetting = true
+    setResetting(is: boolean): void {
+      isResetting = is
     },
     noteReset(): void {
-      isResetting = false
       for (const each of members.values()) send(each, 'reset')
     },
   }

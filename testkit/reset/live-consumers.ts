@@ -285,8 +285,10 @@ export function liveConsumers(ports: Ports) {
     areThere: () => members.areThere() || positions.areThere(),
     beginReset(): void {
       resetsBegun++
-      members.beginReset()
+      members.setResetting(true)
     },
+    /** Call it also if the reset has failed. */
+    endReset: (): void => members.setResetting(false),
     /** Call it when the topics are new, and before clients go on. */
     noteReset(ends: Ends, kept: readonly string[]): void {
       const clientIds = new Set(members.all().map(({ clientId }) => clientId))

@@ -62,8 +62,13 @@ function scene() {
     consumers.beginReset()
     meanwhile?.()
     consumers.noteReset(new Map(), [])
+    consumers.endReset()
   }
-  return { at, connect, reset }
+  function failedReset() {
+    consumers.beginReset()
+    consumers.endReset()
+  }
+  return { at, connect, reset, failedReset }
 }
 
 test('a consumer that has not joined again after 10 s may fetch, and the test gets a warning', async () => {
@@ -109,14 +114,15 @@ test('a consumer that has closed its connection keeps nobody waiting', async () 
 })
 
 async function hangingUpAfter(silenceMs: number, when = 'during the reset') {
-  const { at, connect, reset } = scene()
+  const { at, connect, reset, failedReset } = scene()
   const [app, fetcher] = [connect(), connect()]
   await app.send(ConsumerGroupHeartbeat)
   at.nowMs = 5_000
   await app.send(ConsumerGroupHeartbeat)
   await fetcher.mayFetch()
   at.nowMs += silenceMs
-  if (when === 'before the reset') app.close()
+  if (when === 'after a failed reset') failedReset()
+  if (when === 'before the reset' || when === 'after a failed reset') app.close()
   reset(when === 'during the reset' ? app.close : undefined)
   if (when === 'after the reset') app.close()
   return { connect, fetcher }
@@ -134,7 +140,7 @@ test('a consumer that is killed between two heartbeats keeps nobody waiting', as
   assert.ok(await fetcher.mayFetch())
 })
 
-for (const when of ['before the reset', 'after the reset']) {
+for (const when of ['before the reset', 'after the reset', 'after a failed reset']) {
   test(`a consumer that is killed ${when} with an overdue heartbeat keeps nobody waiting`, async () => {
     const { fetcher } = await hangingUpAfter(1_500, when)
     assert.ok(await fetcher.mayFetch())
