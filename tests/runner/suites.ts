@@ -230,7 +230,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   // It repeats scenarios of the simulation beside a real Kafka.
   'tests/real/damaged-logs.test.ts': { run: 'all', seconds: 90 },
   // It repeats check.test.ts with frameworks and whole searches.
-  'tests/real/check-frameworks.test.ts': { run: 'all', seconds: 500 },
+  // It starts Spring Boot for each run of a whole search. Beside other suites, that can reach the hang limit.
+  'tests/real/check-frameworks.test.ts': { run: 'all', needs: 'alone', seconds: 270 },
   // It repeats the tests of the test kit with each kind of client.
   'tests/real/controls/table.test.ts': { run: 'all', seconds: 280 },
   // It repeats python.test.ts with the installed wheel.
