@@ -63,8 +63,7 @@ export type QuorumOptions = {
   expiryNow?: () => number
   random: Random
   logger: Logger
-  /** Called once, when this replica cannot go on. */
-  /** It must report the cause, which the replica does not log. */
+  /** Called once, when this replica cannot go on. It must report the cause, which the replica does not log. */
   halt: (why: unknown) => void
   config: QuorumConfig
   /** Detects a dead leader process before the fetch timeout does. */

@@ -34,7 +34,9 @@ async function endsWithAdvice(node: Program): Promise<void> {
 
 test('the node ends when the real leader reaches it, starts no more, and joins by the advice', async () => {
   const { files } = await withStandaloneDisk()
-  await endsWithAdvice(files.start(3))
+  const first = files.start(3)
+  await endsWithAdvice(first)
+  assert.not.match(first.errors.join('\n'), /\bat .+:\d+:\d+/, 'a stack trace looks like a bug')
   const again = files.start(3)
   await endsWithAdvice(again)
   assert.not.match(again.errors.join('\n'), 'this node leads')
