@@ -81,8 +81,8 @@ function offsetToCompare(replica: RaftReplica, continuesLog: boolean): number | 
   if (last < oldest) return undefined
   if (!continuesLog) return oldest
   if (!headerAt(replica.log, last)?.isLarge) return last
-  // A leader that was found foreign must not pass only because its log has grown since.
-  return followsForeignLeader(replica) ? oldest : undefined
+  // A leader that was found foreign must not pass only because its log has grown, or because it has restarted.
+  return replica.foreignEpoch === undefined ? undefined : oldest
 }
 
 /** A follower also passes `continuesLog`: whether the leader has answered its fetch without a divergence or a snapshot. */

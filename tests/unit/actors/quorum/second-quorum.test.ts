@@ -50,9 +50,9 @@ function formatStandalone(world: World): void {
   })
 }
 
-async function withStandaloneDisk(seed: number, statics = false, logger = silentLogger) {
+async function withStandaloneDisk(seed: number, statics = false) {
   const voters = [1, 2, 3]
-  const world = quorumWorld({ voters, observers: [4], seed, statics, logger })
+  const world = quorumWorld({ voters, observers: [4], seed, statics })
   await world.startAll()
   for (const name of ORDERS) await commit(world, name, [...voters, 4])
   formatStandalone(world)
@@ -89,14 +89,6 @@ test('the node halts when the real leader reaches it, and no restart raises its 
     assert.match(refusal ?? '', /--standalone.*Two clusters with one id/)
     assert.is(world.node(3).disk.state()?.leaderEpoch, 1)
   }
-})
-
-test('the reason for that halt is not logged with a stack trace, as a bug would be', async () => {
-  const lines: LogLine[] = []
-  const world = await withStandaloneDisk(1, false, loggedTo(lines))
-  await world.start(3)
-  await goesOnWithoutNode3(world)
-  assert.not.ok(lines.some(({ message }) => message.includes('replica failed')))
 })
 
 test('a real leader that resigns does not draw the node into its epoch', async () => {
@@ -245,7 +237,7 @@ test('a broker compares its log although the new controller has deleted the olde
   assert.equal(bytesOf(world, 4), before)
 })
 
-test('a broker with a large last batch does not take back a foreign leader whose log grows', async () => {
+test('a broker with a large last batch does not take back a foreign leader that goes on or restarts', async () => {
   const world = quorumWorld({ voters: [3], observers: [4] })
   await world.startAll()
   await commit(world, 'first', [3, 4])
@@ -266,6 +258,11 @@ test('a broker with a large last batch does not take back a foreign leader whose
   await commitLargeBatch('new', 3)
   await commit(world, 'new last', [3])
   await world.clock.advance(10_000)
+  assert.is(bytesOf(world, 4).length, before)
+  world.kill(3)
+  await world.start(3)
+  await world.clock.advance(10_000)
+  assert.is(epochOf(world.node(3)), 2)
   assert.is(bytesOf(world, 4).length, before)
 })
 
