@@ -26,6 +26,20 @@ export function inTurns(pause: Pause, callersMax: number): Pause {
   }
 }
 
+export type RunStep = (step: () => void) => void
+
+/** Runs steps at once, until they have used `sliceMs` together. Further steps wait for the event loop. */
+export function sharedSlices(clock: LinkClock, sliceMs: number): RunStep {
+  let usedMs = 0
+  return function runStep(step) {
+    if (usedMs >= sliceMs) return void clock.setTimeout(() => runStep(step), 0)
+    const beganAt = clock.monotonic()
+    step()
+    usedMs += clock.monotonic() - beganAt
+    if (usedMs >= sliceMs) clock.setTimeout(() => (usedMs = 0), 0)
+  }
+}
+
 /** The items in slices of this size, with a pause between them. */
 export async function* slicesOf<T>(items: readonly T[], size: number, pause: Pause) {
   let isFirst = true

@@ -16,6 +16,7 @@ import {
 import { decodeControlRecord } from '../../../transport/records/control.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import { invariant } from '../../../util/invariant.ts'
+import type { RunStep } from '../../../util/slices.ts'
 import type { NodePorts } from '../../node-ports.ts'
 import { StorageError, type TopicPartition } from '../../ports/partition-log.ts'
 import type { PartitionView, ReplicaManager } from '../../replica/state/types.ts'
@@ -34,17 +35,21 @@ export type LoadPorts = NodePorts<'clock' | 'log' | 'halt'> & {
   replicas: Pick<ReplicaManager, 'get' | 'whenCommitted'>
 }
 
+/** @param runStep - shared by all partitions, because dozens of them may load at once */
 export function loadShard<S extends CoordinatorShard>(
   kind: CoordinatorKind<S>,
   shard: S,
   ports: LoadPorts,
+  runStep: RunStep,
 ): void {
   const { clock, log, replicas } = ports
   const of: TopicPartition = { topic: kind.topic, partition: shard.partition }
   const beganAt = clock.monotonic()
 
+  const run = (step: () => void) => runStep(() => guarded(step))
+
   function later(ms: number, step: () => void) {
-    clock.setTimeout(() => guarded(step), ms)
+    clock.setTimeout(() => run(step), ms)
   }
 
   /** Unreadable records fail only this partition. A broken invariant halts the node. */
@@ -83,7 +88,7 @@ export function loadShard<S extends CoordinatorShard>(
     }
     const prefetching = isPrefetched ? undefined : view.prefetch?.(next, SLICE_BYTES)
     if (prefetching !== undefined) {
-      prefetching.then(() => guarded(() => replay(view, end, true)), ports.halt)
+      prefetching.then(() => run(() => replay(view, end, true)), ports.halt)
       return
     }
     const highWatermark = view.highWatermark()
@@ -99,7 +104,7 @@ export function loadShard<S extends CoordinatorShard>(
       replicas.whenCommitted(of, end - 1, (committed) => {
         // If the wait failed, retry. If this broker is no longer the leader, new metadata will
         // unload the shard.
-        if (committed) guarded(() => replay(view, end))
+        if (committed) run(() => replay(view, end))
         else later(RETRY_MS, begin)
       })
     }

@@ -7,9 +7,11 @@ import { coordinatorPartition } from '../../../machines/coordinator-partition.ts
 import { reject } from '../../../transport/protocol/errors.ts'
 import type { Compression } from '../../../transport/records/compression.ts'
 import { invariant } from '../../../util/invariant.ts'
+import { sharedSlices } from '../../../util/slices.ts'
 import { hostChart } from '../../hosting/host-chart.ts'
 import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'
 import type { NodePorts } from '../../node-ports.ts'
+import { TURN_MS } from '../../overload/limits.ts'
 import type { ReplicaManager } from '../../replica/state/types.ts'
 import { loadShard } from './load.ts'
 import { coordinatorLog } from './log.ts'
@@ -67,6 +69,7 @@ export function coordinatedTopic<S extends CoordinatorShard>(
 ): CoordinatedTopic<S> {
   const { nodeId, clock, log, replicas, halt } = ports
   const shards = new Map<number, S>()
+  const runLoadStep = sharedSlices(clock, TURN_MS)
   let partitions = planned
   let topicId: string | null = null
   let stopped = false
@@ -77,7 +80,7 @@ export function coordinatedTopic<S extends CoordinatorShard>(
     invariant(!shards.has(partition), 'a partition has at most one shard')
     const of = { topic: kind.topic, partition }
     const actions = {
-      load: () => loadShard(kind, shard, ports),
+      load: () => loadShard(kind, shard, ports, runLoadStep),
       unload() {
         kind.unload(shard)
         actor.send({ type: 'unloaded' })

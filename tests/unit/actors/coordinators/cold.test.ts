@@ -35,7 +35,7 @@ test('a coordinator waits for the disk, and replays nothing if it was unloaded m
     }
     const halt = (why: unknown) => halted.push(why)
     const ports = { clock, halt, log: silentLogger, replicas: broker.host.replicas }
-    loadShard(kind, { partition: 0, actor } as unknown as CoordinatorShard, ports)
+    loadShard(kind, { partition: 0, actor } as unknown as CoordinatorShard, ports, (step) => step())
     return state
   }
   const [kept, unloaded] = [beginLoad(), beginLoad()]

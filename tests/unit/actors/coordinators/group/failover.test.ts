@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert'
 import { handleDescribeGroups } from '../../../../../actors/apis/15-describe-groups.ts'
 import { handleListGroups } from '../../../../../actors/apis/16-list-groups.ts'
 import { handleDeleteGroups } from '../../../../../actors/apis/42-delete-groups.ts'
+import { TURN_MS } from '../../../../../actors/overload/limits.ts'
 import { DescribeGroups } from '../../../../../transport/messages/15-describe-groups.ts'
 import { ListGroups } from '../../../../../transport/messages/16-list-groups.ts'
 import { DeleteGroups } from '../../../../../transport/messages/42-delete-groups.ts'
@@ -304,6 +305,32 @@ test('an unreadable log fails only its own partition', async () => {
     assert.equal(await committed(next, groupId), isBroken ? 'NOT_COORDINATOR' : { 0: 1 })
   }
   assert.equal(next.failures, [])
+})
+
+test('a broker that loads many partitions at once keeps its event loop running', async () => {
+  const { broker, clock, world } = await coordinated({}, 20)
+  const groupIds = Array.from({ length: 40 }, (_, at) => `group-${at}`)
+  for (const groupId of groupIds)
+    await commit(broker, [{ partition: 0, offset: 1 }], {}, { groupId })
+  const { monotonic } = clock
+  let reads = 0
+  clock.monotonic = () => monotonic() + (reads * TURN_MS) / 2
+  for (const log of world.logs) {
+    const { read } = log
+    log.read = (from, maxBytes) => {
+      reads++
+      return read(from, maxBytes)
+    }
+  }
+  const readsInTurns: number[] = []
+  const countTurn = (before: number) => {
+    readsInTurns.push(reads - before)
+    if (readsInTurns.length < 100) clock.setTimeout(countTurn.bind(null, reads), 0)
+  }
+  countTurn(0)
+  const next = await failover(world, broker)
+  for (const groupId of groupIds) assert.equal(await committed(next, groupId), { 0: 1 })
+  assert.is(Math.max(...readsInTurns), 2)
 })
 
 test('a loaded group with too many members rebalances, and accepts as many as allowed', async () => {
