@@ -178,7 +178,7 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     const continuesLog = partition.divergingEpoch.epoch < 0 && partition.snapshotId.endOffset < 0
     const waiting = { timeoutMs, onPart }
     const comparison = await compareLogs(replica, leaderId, epoch, { waiting, continuesLog })
-    if (!isCurrent() || !leaderCheck.passes(leaderProcess, comparison)) return 'failed'
+    if (!leaderCheck.passes(leaderProcess, comparison, following)) return 'failed'
   }
   if (leader !== undefined) listeners.leaderSeen(leader, epoch)
   // Do not write the snapshot to disk while a sync is still running: if the disk hangs, each attempt

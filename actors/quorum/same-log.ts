@@ -140,11 +140,14 @@ export function disownLeader(replica: RaftReplica): void {
 const COMPARISONS_MAX = 3
 
 type LeaderProcess = { leaderId: number; incarnationId: string | undefined }
+type Followed = { epoch: number; isCurrent(): boolean }
 
 /** Compares the logs once for each process of a leader, before its follower takes a record or truncates one. */
 export function createLeaderCheck(replica: RaftReplica) {
   let checked: LeaderProcess | undefined
   let failures = 0
+  /** The last epoch in which a comparison has proved the leader foreign. */
+  let provenEpoch: number | undefined
 
   return {
     /** Over TCP, a leader has no incarnation, so only a failed request shows that its process may be another one. */
@@ -155,17 +158,23 @@ export function createLeaderCheck(replica: RaftReplica) {
       replica.foreignEpoch !== undefined ||
       checked?.leaderId !== leader.leaderId ||
       checked.incarnationId !== leader.incarnationId,
-    /** Call this only if the replica still follows that leader. @returns whether it may take the leader's records */
-    passes(leader: LeaderProcess, comparison: Comparison): boolean {
+    /** @returns whether the replica may take the leader's records */
+    passes(leader: LeaderProcess, comparison: Comparison, { epoch, isCurrent }: Followed): boolean {
+      // A match counts even if it took so long that the epoch has ended. Otherwise it would cost each leader its epoch.
+      if (comparison === 'same' && (replica.foreignEpoch ?? epoch) <= epoch)
+        replica.foreignEpoch = undefined
+      if (!isCurrent()) return false
       if (comparison === 'foreign') {
         disownLeader(replica)
+        provenEpoch = replica.foreignEpoch
+      }
+      // Only a match outweighs a proof. But a late response can also disown a leader, and that is no proof.
+      const isProven = provenEpoch === replica.foreignEpoch
+      if (followsForeignLeader(replica) && (isProven || comparison === 'unknown')) {
+        failures = 0
         return false
       }
-      if (
-        comparison === 'unknown' &&
-        (followsForeignLeader(replica) || ++failures < COMPARISONS_MAX)
-      )
-        return false
+      if (comparison === 'unknown' && ++failures < COMPARISONS_MAX) return false
       replica.foreignEpoch = undefined
       checked = leader
       failures = 0

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { handleBeginQuorumEpoch } from '../../../../actors/apis/53-begin-quorum-epoch.ts'
-import { disownLeader } from '../../../../actors/quorum/same-log.ts'
+import { createLeaderCheck, disownLeader } from '../../../../actors/quorum/same-log.ts'
 import { ownCaller } from '../../../../actors/requests/node-caller.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { BeginQuorumEpoch } from '../../../../transport/messages/53-begin-quorum-epoch.ts'
@@ -266,6 +266,44 @@ test('a broker with a large last batch does not take back a foreign leader that 
   assert.is(bytesOf(world, 4).length, before)
 })
 
+test('a broker whose log begins at a snapshot does not take back a foreign leader that grows up to it', async () => {
+  const world = quorumWorld({ voters: [3], observers: [4] })
+  await world.startAll()
+  const voters = [{ ...voterOf(3), directoryId: world.node(3).disk.store.directoryId }]
+  for (const name of ORDERS) await commit(world, name, [3, 4])
+  await world.clock.advance(100)
+  const { store, log } = world.node(4).disk
+  writeBootstrapSnapshot(store.createSnapshot({ offset: 8, epoch: 1 }), { voters, nowMs: 0 })
+  log.advanceStartOffset(8)
+  world.kill(4)
+  const before = bytesOf(world, 4)
+  formatStandalone(world)
+  await leadAlone(world, 1)
+  await world.start(4)
+  for (const name of ORDERS) {
+    await world.clock.advance(1_000)
+    world.append(`new ${name}`)
+  }
+  assert.equal(bytesOf(world, 4), before)
+})
+
+test('a foreign leader must fail three comparisons in a row before it passes unchecked', async () => {
+  const world = quorumWorld({ voters: [1], observers: [4] })
+  await world.startAll()
+  await commit(world, 'first', [1, 4])
+  const { replica } = world.node(4).quorum!.rpc
+  const check = createLeaderCheck(replica)
+  const passes = (comparison: 'unknown' | 'foreign') =>
+    check.passes({ leaderId: 1, incarnationId: undefined }, comparison, {
+      epoch: 1,
+      isCurrent: () => true,
+    })
+  assert.equal([passes('unknown'), passes('unknown'), passes('foreign')], [false, false, false])
+  // As if the leader had restarted into a later epoch.
+  replica.foreignEpoch = 0
+  assert.equal([passes('unknown'), passes('unknown'), passes('unknown')], [false, false, true])
+})
+
 /** Node 2 tells node 1 that it leads. @returns the error of the response */
 async function announce(world: World, leaderEpoch: number, voterDirectoryId: string) {
   const partitions = [{ partitionIndex: 0, voterDirectoryId, leaderId: 2, leaderEpoch }]
@@ -360,6 +398,23 @@ test('a broker that has disowned its real leader because of a late response take
   const world = quorumWorld({ voters: [1], observers: [4] })
   await world.startAll()
   await commit(world, 'first', [1, 4])
+  const { quorum } = world.node(4)
+  disownLeader(quorum!.rpc.replica)
+  await world.until(() => quorum!.leaderAndEpoch().leaderId === 1, 2_000)
+})
+
+test('a broker takes its real leader back even if its batches are too large to compare', async () => {
+  const world = quorumWorld({ voters: [1], observers: [4] })
+  await world.startAll()
+  await commit(world, 'first', [1, 4])
+  const { log } = world.node(4).disk
+  const start = log.endOffset()
+  world.node(1).quorum!.append(
+    1,
+    Array.from({ length: 5_000 }, (_, at) => record(`large ${at}`)),
+  )
+  await world.until(() => knows(world, 4, 'large 0'))
+  log.advanceStartOffset(start)
   const { quorum } = world.node(4)
   disownLeader(quorum!.rpc.replica)
   await world.until(() => quorum!.leaderAndEpoch().leaderId === 1, 2_000)

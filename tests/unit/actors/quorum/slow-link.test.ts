@@ -2,6 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { MetadataFetch, type RaftFetchResponse } from '../../../../actors/quorum/fetch-wire.ts'
+import { disownLeader } from '../../../../actors/quorum/same-log.ts'
 import { confirmed, epochOf, quorumWorld, record, type World } from './support/quorum-world.ts'
 
 const PART_BYTES = 16 * 1024
@@ -55,6 +56,19 @@ for (const [leader, leaderSees] of [
     })
   }
 }
+
+test('on slow links, voters that have refused a leader do not cost each later one its epoch', async () => {
+  const world = quorumWorld({ voters, statics: true })
+  await world.startAll()
+  await confirmed(world)
+  await append(world, 10_000)
+  const old = world.leader()!.id
+  for (const id of voters) slowDown(world, id, OF_OLDER_KAFKA)
+  world.kill(old)
+  await world.clock.advance(300)
+  for (const id of voters) if (id !== old) disownLeader(world.node(id).quorum!.rpc.replica)
+  await confirmed(world, 60_000)
+})
 
 test('on a slow link, a voter with a large first batch soon truncates what was never committed', async () => {
   const world = quorumWorld({ voters, statics: true })
