@@ -13,6 +13,9 @@ export type CoordinatorShard = {
   readonly log: CoordinatorLog
 }
 
+/** The time between checks whether a partition has finished loading. */
+export const LOADING_RETRY_MS = 10
+
 export const isLoading = ({ actor }: CoordinatorShard): boolean =>
   actor.getSnapshot().hasTag('loading')
 export const isServing = ({ actor }: CoordinatorShard): boolean =>

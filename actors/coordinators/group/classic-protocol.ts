@@ -1,7 +1,9 @@
 /** Routes JoinGroup, SyncGroup, Heartbeat and LeaveGroup to a classic or a consumer group. */
 import { reject } from '../../../transport/protocol/errors.ts'
+import { sleep } from '../../../util/timers.ts'
 import type { Config } from '../../config/config.ts'
 import type { Caller } from '../../requests/handler.ts'
+import { isLoading, LOADING_RETRY_MS } from '../base/shard.ts'
 import type { ClassicEnv } from './classic/environment.ts'
 import { classicGroupJoin } from './classic/join-group.ts'
 import { classicGroupLeave } from './classic/leave-group.ts'
@@ -22,6 +24,9 @@ type ClassicProtocol = Pick<
   'joinGroup' | 'syncGroup' | 'heartbeat' | 'leaveGroup'
 >
 
+/** Clients give a JoinGroup at least 3 s more than a rebalance may take. */
+const LOAD_WAIT_MS = 2_000
+
 export function classicProtocol(env: ClassicEnv): ClassicProtocol {
   /**
    * Returns a `scope` only if the group is a consumer group with members. In all other cases, the code
@@ -35,10 +40,31 @@ export function classicProtocol(env: ClassicEnv): ClassicProtocol {
     return { shard, scope: group?.members.size ? { env, shard, group } : undefined }
   }
 
+  function isBeingLoaded(groupId: string): boolean {
+    const shard = env.findShard(groupId)
+    return shard !== undefined && isLoading(shard)
+  }
+
+  /**
+   * Kafka rejects a JoinGroup at once while it loads. KafkaJS does not repeat that request: it goes on with its old
+   * coordinator, and crashes when that broker stops.
+   */
+  async function awaitLoad(groupId: string, { disconnectSignal }: Caller): Promise<void> {
+    let isConnected = true
+    const stopWatching = disconnectSignal?.onDisconnect(() => (isConnected = false))
+    const deadline = env.clock.monotonic() + LOAD_WAIT_MS
+    while (isBeingLoaded(groupId) && env.clock.monotonic() < deadline)
+      await sleep(env.clock, LOADING_RETRY_MS)
+    stopWatching?.()
+    // An abandoned request of a static member could fence the member's next process.
+    if (!isConnected) reject('COORDINATOR_LOAD_IN_PROGRESS', 'the client has disconnected')
+  }
+
   return {
     async joinGroup(request, caller) {
       checkGroupId(request.groupId)
       checkSessionTimeout(env.config, request.sessionTimeoutMs)
+      if (isBeingLoaded(request.groupId)) await awaitLoad(request.groupId, caller)
       const { shard, scope } = locate(request.groupId)
       if (scope) return joinAsClassic(scope, request, caller)
       return whileConnected(caller, (respond) =>

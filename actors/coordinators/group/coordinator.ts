@@ -3,7 +3,7 @@
 import { compressions } from '../../../transport/records/batch.ts'
 import { sleep } from '../../../util/timers.ts'
 import { groupConfig, warnOfCapped } from '../../config/group-config.ts'
-import { isLoading, isServing } from '../base/shard.ts'
+import { isLoading, isServing, LOADING_RETRY_MS } from '../base/shard.ts'
 import { coordinatedTopic } from '../base/topic.ts'
 import { addGroupsToCensus } from './census.ts'
 import { describeClassicGroup } from './classic/describe-groups.ts'
@@ -29,9 +29,6 @@ import {
   confirmOffsets,
 } from './transactional-offsets.ts'
 import type { GroupCoordinator, GroupOverview, GroupToRebalance } from './types.ts'
-
-/** The time between checks whether a partition has finished loading. */
-const LOADING_RETRY_MS = 10
 
 /** Connects the kinds of groups with the partitions that this broker leads. */
 function assemble(ports: CoordinatorPorts) {

@@ -8,11 +8,13 @@ import { handleDescribeGroups } from '../../../../../actors/apis/15-describe-gro
 import { handleListGroups } from '../../../../../actors/apis/16-list-groups.ts'
 import { handleDeleteGroups } from '../../../../../actors/apis/42-delete-groups.ts'
 import { TURN_MS } from '../../../../../actors/overload/limits.ts'
+import { createDisconnectSignal } from '../../../../../actors/requests/disconnect.ts'
 import { DescribeGroups } from '../../../../../transport/messages/15-describe-groups.ts'
 import { ListGroups } from '../../../../../transport/messages/16-list-groups.ts'
 import { DeleteGroups } from '../../../../../transport/messages/42-delete-groups.ts'
 import { errorName, KafkaError } from '../../../../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../../../../transport/records/records.ts'
+import { caller } from '../../../../support/caller.ts'
 import {
   type Broker,
   broker as brokerOf,
@@ -26,6 +28,7 @@ import {
   enter,
   type Joined,
   join,
+  joinRequest,
   leave,
   settle,
   sync,
@@ -175,7 +178,9 @@ test('during loading, all requests except heartbeats get COORDINATOR_LOAD_IN_PRO
   log.moveTo(2)
   const next = brokerOf(world, 2)
   await next.hear()
-  assert.is((await join(next)).error, 'COORDINATOR_LOAD_IN_PROGRESS')
+  const joining = join(next)
+  await world.clock.advance(2_000)
+  assert.is((await joining).error, 'COORDINATOR_LOAD_IN_PROGRESS')
   assert.is(errorName((await describe(next)).errorCode), 'COORDINATOR_LOAD_IN_PROGRESS')
   const everything = { statesFilter: [], typesFilter: [] }
   const listed = await next.ask(handleListGroups, ListGroups, 5, everything)
@@ -189,6 +194,46 @@ test('during loading, all requests except heartbeats get COORDINATOR_LOAD_IN_PRO
     { 0: 1 },
     'what the old leader could not commit the new one did',
   )
+})
+
+/** Broker 2 loads the group's partition until the log commits. */
+async function loadingFailover() {
+  const { broker, clock, world } = await coordinated()
+  const log = world.logs[0]!
+  log.prompt = false
+  void commit(broker, [{ partition: 0, offset: 1 }])
+  await clock.advance(1)
+  return { next: await failover(world, broker), clock, log }
+}
+
+test('a JoinGroup waits for a short load', async () => {
+  const { next, clock, log } = await loadingFailover()
+  const joining = join(next)
+  await clock.advance(1_500)
+  log.commit()
+  await clock.advance(20)
+  assert.is((await joining).error, 'MEMBER_ID_REQUIRED')
+})
+
+test('a JoinGroup that waits for a load learns that the coordinator has moved again', async () => {
+  const { next, clock, log } = await loadingFailover()
+  const joining = join(next)
+  log.moveTo(1)
+  await next.hear()
+  await clock.advance(20)
+  assert.is((await joining).error, 'NOT_COORDINATOR')
+})
+
+test('a client that disconnects during a load does not join afterwards', async () => {
+  const { next, clock, log } = await loadingFailover()
+  const disconnectSignal = createDisconnectSignal()
+  const request = joinRequest({ groupInstanceId: 'static' })
+  const joining = next.groups.joinGroup(request, caller(9, { disconnectSignal })).catch(() => {})
+  disconnectSignal.over()
+  log.commit()
+  await clock.advance(20)
+  assert.equal((await describe(next)).members, [])
+  await joining
 })
 
 test('zombie-group-coordinator: its writes are never acknowledged, and never count', async () => {
