@@ -101,7 +101,9 @@ export async function compareLogs(
   const lastFetchedEpoch = before.epoch
   if (lastFetchedEpoch > epoch) return 'differs'
   const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
-  const maxBytes = follower && own.isLarge ? NO_BATCH : ONE_BATCH
+  // After a refusal, the replica needs a match, so it downloads even a large batch.
+  const maxBytes =
+    follower && own.isLarge && replica.foreignEpoch === undefined ? NO_BATCH : ONE_BATCH
   const response = await fetchOneBatch(replica, leaderId, position, waiting, maxBytes)
   if (response?.errorCode !== 0) return 'unknown'
   // The leader has already replaced these records by a snapshot. A newly started cluster would not have
@@ -146,8 +148,8 @@ type Followed = { epoch: number; isCurrent(): boolean }
 export function createLeaderCheck(replica: RaftReplica) {
   let checked: LeaderProcess | undefined
   let failures = 0
-  /** The last epoch in which a comparison has proved the leader foreign. */
-  let provenEpoch: number | undefined
+  /** The node that a comparison has proved foreign. Only a match lets it pass, in whatever epoch. */
+  let foreignId: number | undefined
 
   return {
     /** Over TCP, a leader has no incarnation, so only a failed request shows that its process may be another one. */
@@ -164,18 +166,19 @@ export function createLeaderCheck(replica: RaftReplica) {
       if (comparison === 'same' && (replica.foreignEpoch ?? epoch) <= epoch)
         replica.foreignEpoch = undefined
       if (!isCurrent()) return false
-      if (comparison === 'foreign') {
+      if (comparison === 'foreign') foreignId = leader.leaderId
+      if (comparison !== 'same' && leader.leaderId === foreignId) {
         disownLeader(replica)
-        provenEpoch = replica.foreignEpoch
-      }
-      // Only a match outweighs a proof. But a late response can also disown a leader, and that is no proof.
-      const isProven = provenEpoch === replica.foreignEpoch
-      if (followsForeignLeader(replica) && (isProven || comparison === 'unknown')) {
         failures = 0
         return false
       }
-      if (comparison === 'unknown' && ++failures < COMPARISONS_MAX) return false
+      if (
+        comparison === 'unknown' &&
+        (followsForeignLeader(replica) || ++failures < COMPARISONS_MAX)
+      )
+        return false
       replica.foreignEpoch = undefined
+      foreignId = undefined
       checked = leader
       failures = 0
       return true

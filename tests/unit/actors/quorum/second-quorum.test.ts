@@ -266,7 +266,7 @@ test('a broker with a large last batch does not take back a foreign leader that 
   assert.is(bytesOf(world, 4).length, before)
 })
 
-test('a broker whose log begins at a snapshot does not take back a foreign leader that grows up to it', async () => {
+test('a broker whose log begins at a snapshot does not take back a foreign leader that grows up to it, or restarts', async () => {
   const world = quorumWorld({ voters: [3], observers: [4] })
   await world.startAll()
   const voters = [{ ...voterOf(3), directoryId: world.node(3).disk.store.directoryId }]
@@ -280,28 +280,59 @@ test('a broker whose log begins at a snapshot does not take back a foreign leade
   formatStandalone(world)
   await leadAlone(world, 1)
   await world.start(4)
-  for (const name of ORDERS) {
+  await world.clock.advance(1_000)
+  while (world.node(3).disk.log.endOffset() < 8) {
+    world.append('new')
     await world.clock.advance(1_000)
-    world.append(`new ${name}`)
   }
+  assert.equal(bytesOf(world, 4), before)
+  world.kill(3)
+  await world.start(3)
+  await world.clock.advance(10_000)
   assert.equal(bytesOf(world, 4), before)
 })
 
-test('a foreign leader must fail three comparisons in a row before it passes unchecked', async () => {
+test('a broker with only a large batch follows the real disk that has replaced a foreign one', async () => {
+  const world = quorumWorld({ voters: [3], observers: [4] })
+  await world.startAll()
+  await commit(world, 'first', [3, 4])
+  const start = world.node(4).disk.log.endOffset()
+  world.node(3).quorum!.append(
+    1,
+    Array.from({ length: 5_000 }, (_, at) => record(`large ${at}`)),
+  )
+  await world.until(() => knows(world, 4, 'large 0'))
+  await world.clock.advance(100)
+  const { disk } = world.node(3)
+  const { store, log } = world.node(4).disk
+  const voters = [{ ...voterOf(3), directoryId: disk.store.directoryId }]
+  writeBootstrapSnapshot(store.createSnapshot({ offset: start, epoch: 1 }), { voters, nowMs: 0 })
+  log.advanceStartOffset(start)
+  world.kill(4)
+  formatStandalone(world)
+  await leadAlone(world, 2)
+  await world.start(4)
+  await world.clock.advance(5_000)
+  assert.is(world.node(4).quorum!.leaderAndEpoch().leaderId, -1)
+  world.kill(3)
+  world.node(3).disk = disk
+  await world.start(3)
+  await commit(world, 'next', [3, 4])
+})
+
+test('the leader after a foreign one must fail three comparisons before it passes unchecked', async () => {
   const world = quorumWorld({ voters: [1], observers: [4] })
   await world.startAll()
   await commit(world, 'first', [1, 4])
   const { replica } = world.node(4).quorum!.rpc
   const check = createLeaderCheck(replica)
-  const passes = (comparison: 'unknown' | 'foreign') =>
-    check.passes({ leaderId: 1, incarnationId: undefined }, comparison, {
-      epoch: 1,
-      isCurrent: () => true,
-    })
-  assert.equal([passes('unknown'), passes('unknown'), passes('foreign')], [false, false, false])
-  // As if the leader had restarted into a later epoch.
+  const followed = { epoch: 1, isCurrent: () => true }
+  const passes = (leaderId: number, ...comparisons: ('unknown' | 'foreign')[]) =>
+    comparisons.map((each) => check.passes({ leaderId, incarnationId: undefined }, each, followed))
+  assert.equal(passes(1, 'unknown', 'unknown', 'foreign'), [false, false, false])
+  // As if a later epoch had begun.
   replica.foreignEpoch = 0
-  assert.equal([passes('unknown'), passes('unknown'), passes('unknown')], [false, false, true])
+  assert.equal(passes(2, 'unknown', 'unknown', 'unknown'), [false, false, true])
 })
 
 /** Node 2 tells node 1 that it leads. @returns the error of the response */
