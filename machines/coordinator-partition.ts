@@ -51,7 +51,7 @@ export const coordinatorPartition = setup({
   initial: 'loading',
   states: {
     loading: {
-      description: 'Clients get COORDINATOR_LOAD_IN_PROGRESS.',
+      description: 'Clients get COORDINATOR_LOAD_IN_PROGRESS. A JoinGroup first waits.',
       tags: 'loading',
       entry: 'load',
       on: {

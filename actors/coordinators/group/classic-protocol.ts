@@ -24,7 +24,7 @@ type ClassicProtocol = Pick<
   'joinGroup' | 'syncGroup' | 'heartbeat' | 'leaveGroup'
 >
 
-/** Clients give a JoinGroup at least 3 s more than a rebalance may take. */
+/** Java's client and KafkaJS give a JoinGroup only 5 s more than a rebalance may take. */
 const LOAD_WAIT_MS = 2_000
 
 export function classicProtocol(env: ClassicEnv): ClassicProtocol {
@@ -53,7 +53,7 @@ export function classicProtocol(env: ClassicEnv): ClassicProtocol {
     let isConnected = true
     const stopWatching = disconnectSignal?.onDisconnect(() => (isConnected = false))
     const deadline = env.clock.monotonic() + LOAD_WAIT_MS
-    while (isBeingLoaded(groupId) && env.clock.monotonic() < deadline)
+    while (isConnected && isBeingLoaded(groupId) && env.clock.monotonic() < deadline)
       await sleep(env.clock, LOADING_RETRY_MS)
     stopWatching?.()
     // An abandoned request of a static member could fence the member's next process.
