@@ -169,33 +169,6 @@ test('a log directory that fails during loading does not leave half of the offse
   assert.is(await committed(next, 'f'), 'COORDINATOR_LOAD_IN_PROGRESS')
 })
 
-test('during loading, all requests except heartbeats get COORDINATOR_LOAD_IN_PROGRESS', async () => {
-  const { broker, world } = await coordinated()
-  const log = world.logs[0]!
-  log.prompt = false
-  void commit(broker, [{ partition: 0, offset: 1 }])
-  await world.clock.advance(1)
-  log.moveTo(2)
-  const next = brokerOf(world, 2)
-  await next.hear()
-  const joining = join(next)
-  await world.clock.advance(2_000)
-  assert.is((await joining).error, 'COORDINATOR_LOAD_IN_PROGRESS')
-  assert.is(errorName((await describe(next)).errorCode), 'COORDINATOR_LOAD_IN_PROGRESS')
-  const everything = { statesFilter: [], typesFilter: [] }
-  const listed = await next.ask(handleListGroups, ListGroups, 5, everything)
-  assert.is(errorName(listed.errorCode), 'COORDINATOR_LOAD_IN_PROGRESS')
-  assert.is(await committed(next), 'COORDINATOR_LOAD_IN_PROGRESS')
-  assert.is(await beat(next, { memberId: 'm', generationId: 1 }), 'NONE')
-  log.commit()
-  await world.clock.advance(1)
-  assert.equal(
-    await committed(next),
-    { 0: 1 },
-    'what the old leader could not commit the new one did',
-  )
-})
-
 /** Broker 2 loads the group's partition until the log commits. */
 async function loadingFailover() {
   const { broker, clock, world } = await coordinated()
@@ -205,6 +178,26 @@ async function loadingFailover() {
   await clock.advance(1)
   return { next: await failover(world, broker), clock, log }
 }
+
+test('during loading, all requests except heartbeats get COORDINATOR_LOAD_IN_PROGRESS', async () => {
+  const { next, clock, log } = await loadingFailover()
+  const joining = join(next)
+  await clock.advance(2_000)
+  assert.is((await joining).error, 'COORDINATOR_LOAD_IN_PROGRESS')
+  assert.is(errorName((await describe(next)).errorCode), 'COORDINATOR_LOAD_IN_PROGRESS')
+  const everything = { statesFilter: [], typesFilter: [] }
+  const listed = await next.ask(handleListGroups, ListGroups, 5, everything)
+  assert.is(errorName(listed.errorCode), 'COORDINATOR_LOAD_IN_PROGRESS')
+  assert.is(await committed(next), 'COORDINATOR_LOAD_IN_PROGRESS')
+  assert.is(await beat(next, { memberId: 'm', generationId: 1 }), 'NONE')
+  log.commit()
+  await clock.advance(1)
+  assert.equal(
+    await committed(next),
+    { 0: 1 },
+    'what the old leader could not commit the new one did',
+  )
+})
 
 test('a JoinGroup waits for a short load', async () => {
   const { next, clock, log } = await loadingFailover()
